@@ -2033,6 +2033,14 @@ spec:
     - name: isExempt
       expression: >-
         namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true'
+    # A workload's label counts only for pods that have not started. So it may come to mean the namespace's queue, if it
+    # did so before, or named one that the namespace may no longer use.
+    - name: isRelabelledHome
+      expression: >-
+        variables.ofNamespace != '' && variables.ofNamespace in variables.allowed &&
+        !(request.resource.resource in ['pods', 'resourceclaims']) && (request.resource.resource != 'podgroups' || variables.isGrouper) &&
+        [[object, oldObject].map(one, one.metadata.?labels['kai.scheduler/queue'].orValue(''))].all(pair,
+        pair[0] in ['', variables.ofNamespace] && (pair[1] in ['', variables.ofNamespace] || !(pair[1] in variables.allowed)))
   validations:
     # Volcano fills in the queue `default`, which names none of ours.
     - message: this namespace may not use that queue
@@ -2045,7 +2053,8 @@ spec:
     - message: queue, priority and preemptibility cannot be changed
       expression: >-
         oldObject == null ||
-        variables.queueLabels.all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
+        (variables.queueLabels.all(key, object.metadata.?labels[key] == oldObject.metadata.?labels[key]) ||
+        variables.isRelabelledHome) &&
         object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
         (object.?spec.queue == oldObject.?spec.queue ||
         variables.isGrouper && object.?spec.queue.orValue('') == variables.ofNamespace && variables.ofNamespace != '' &&

@@ -122,6 +122,31 @@ def test_a_tenant_names_only_its_own_queue_and_cannot_change_it(tenant: ApiClien
         assert "cannot be changed" in refusal(tenant, merged(own, {"metadata": change}))
 
 
+def test_a_workload_may_be_relabelled_only_for_the_queue_of_its_namespace(
+    admin: Administrator, tenant: ApiClient
+) -> None:
+    def label(queue: str | None) -> Json:
+        return {"metadata": {"labels": {QUEUE: queue}}}
+
+    admin.run("kubectl create ns late && kubectl create rolebinding e -n late --clusterrole=edit --user=tenant")
+
+    def late(kind: str, queue: str) -> Json:
+        return merged(new(kind, {QUEUE: queue}), {"metadata": {"namespace": "late"}})
+
+    queues = ("closed", "closed", "default-queue")
+    first, second, shared = (admin.api.create(late("ReplicaSet", queue)) for queue in queues)
+    claim = admin.api.create(late("ResourceClaim", "closed"))
+    admin.run("kubectl label ns late dra-scheduler.dev/queue=late")
+    wait_until(lambda: "may not use" in refusal(tenant, late("ReplicaSet", "closed")), "the label to apply")
+
+    assert "cannot be changed" in edit_refusal(tenant, first, label("default-queue"))
+    assert "cannot be changed" in edit_refusal(tenant, shared, label("late"))
+    assert "cannot be changed" in edit_refusal(tenant, claim, label("late"))
+    assert not edit_refusal(tenant, first, label("late"))
+    assert not edit_refusal(tenant, second, label(None))
+    assert not edit_refusal(tenant, second, label("late"))
+
+
 def test_a_tenant_cannot_leave_its_queue_as_a_guest(tenant: ApiClient) -> None:
     own = new("Pod", {QUEUE: "own"})
     guest = merged(own, {"metadata": {"annotations": {"dra-scheduler.dev/guest": "true"}}})

@@ -404,6 +404,11 @@ spec:
     expression: request.resource.resource == 'pods'
   - name: isExempt
     expression: namespaceObject.metadata.?labels['dra-scheduler.dev/exempt'].orValue('') == 'true'
+  - name: isRelabelledHome
+    expression: variables.ofNamespace != '' && variables.ofNamespace in variables.allowed && !(request.resource.resource in
+      ['pods', 'resourceclaims']) && (request.resource.resource != 'podgroups' || variables.isGrouper) && [[object, oldObject].map(one,
+      one.metadata.?labels['kai.scheduler/queue'].orValue(''))].all(pair, pair[0] in ['', variables.ofNamespace] && (pair[1]
+      in ['', variables.ofNamespace] || !(pair[1] in variables.allowed)))
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -31,7 +31,7 @@ class Guard(Enum):
     ADMISSION = auto()
     """The policy for opting in, which never writes it for a tenant. The policy for tenants refuses it likewise."""
     QUEUE = auto()
-    """A tenant, on a new object. Policy and scheduler refuse other teams' queues, and the policy any update."""
+    """A tenant, on a new object. Policy and scheduler refuse other teams' queues, and the policy most updates."""
     FIXED = auto()
     """A tenant, on a new object. The policy refuses an update, and the scheduler protects only within the quota."""
     FIXED_ONCE_BOUND = auto()

@@ -83,7 +83,7 @@ QUEUE_CHANGES = (
         (0, 21),
         _with_queue,
         f"in namespace {{}}, the label {NAMESPACE_QUEUE_LABEL} is the queue of waiting and new pods that name none",
-        f"name {DEFAULT_QUEUE} in the label of those pods",
+        f"name {DEFAULT_QUEUE} in the label of those pods, and list it in tenants.sharedQueues",
     ),
     ChangedMeaning(
         (0, 22), _paused, "the stopPolicy Hold of Queue {} also stops a rollout to larger pods", "resume it"
