@@ -64,7 +64,6 @@ def test_the_readme_leads_to_a_reclaim_and_its_explanation(tmp_path: Path) -> No
     _, _, (*install, start), (*play, queues, records) = (
         [line.partition("#")[0] for line in block.splitlines()] for block in blocks("README.md", "sh")
     )
-    setting, *command = start.split()
     manifests = blocks("README.md", "yaml")
     for name, text in zip(("team-a.yaml", "team-b.yaml"), manifests, strict=True):
         (tmp_path / name).write_text(text)
@@ -80,8 +79,8 @@ def test_the_readme_leads_to_a_reclaim_and_its_explanation(tmp_path: Path) -> No
             "laptop",
             kubeconfig=plane.kubeconfig,
             folder=tmp_path,
-            settings=dict([setting.split("=")]),
-            command=(sys.executable, "-m", *command),
+            settings={},
+            command=(sys.executable, "-m", *start.split()),
         )
         with started(operator):
             operator.wait_ready()
