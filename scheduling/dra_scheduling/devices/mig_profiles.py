@@ -35,6 +35,12 @@ def parts_of_resource(name: str) -> int:
     return parts_named(name) if name.startswith(MIG_RESOURCE) else CARD_PARTS
 
 
+def has_profile(device: Device) -> bool:
+    """Whether a published device names a profile that tells its size."""
+    profile = device.attributes.get("profile")
+    return profile is not None and _PROFILE.search(profile.string or "") is not None
+
+
 def parts_of_device(device: Device) -> int:
     """Return the `CARD_PARTS` of a published device."""
     profile = device.attributes.get("profile")

@@ -44,7 +44,7 @@ class DeviceResource(Value, frozen=True):
     node_selector: tuple[tuple[str, str], ...] = ()
     selectors: tuple[str, ...] = ()
     sizes_partitions: bool = False
-    """Whether a partition counts its part of the card even without `counter`: by memory, else by its MIG profile."""
+    """Whether a partition counts its part of the card even without `counter`: by its MIG profile, else by memory."""
 
     @property
     def is_model(self) -> bool:
@@ -61,7 +61,7 @@ class DeviceResource(Value, frozen=True):
 
     @property
     def size_counter(self) -> str:
-        """The shared counter by which a partition counts; empty if there is none."""
+        """The shared counter that stands for the card of a partition; empty if there is none."""
         return self.counter or (MEMORY if self.sizes_partitions else "")
 
     @property

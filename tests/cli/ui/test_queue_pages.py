@@ -80,7 +80,9 @@ def test_the_tree_and_the_line_say_what_dra_queues_says(example, capsys):
     assert [key for key in tree if key.endswith("/gpu")] == [f"{one['name']}/gpu" for one in queues]
     for one in queues:
         written = [one[field]["gpu"] for field in ("allocated", "deserved", "fairShare", "limit", "requested")]
-        amounts = [f"{int(each[:-1]) / 1000:g}" if each.endswith("m") else each for each in written]
+        amounts = [
+            f"{round(float(each.replace('m', 'e-3').replace('u', 'e-6').replace('n', 'e-9')), 3):g}" for each in written
+        ]
         assert tree[f"{one['name']}/gpu"][3:8] == [each.replace("-1", "unlimited") for each in amounts]
     told = [each for one in queues for each in one["line"]]
     assert {key: cells[0] for key, cells in line.items()} == {one["job"]: str(one["position"]) for one in told}
@@ -439,7 +441,7 @@ def test_the_replicas_of_a_service_share_a_row_that_links_to_each(example):
     (cells,) = rows(example, "/jobs?q=guardrail", "jobs").values()
     link = re.search(r'href="[^"]*(jobs\?of=[^"]*)"', example.get("/jobs?q=guardrail").html)[1]
 
-    assert cells[:5] == ["guardrail Deployment in serving · List all 7", "serving", "125", "7", "1.75 gpu"]
+    assert cells[:5] == ["guardrail Deployment in serving · List all 7", "serving", "125", "7", "1 gpu"]
     assert len(rows(example, f"/{html.unescape(link)}", "jobs")) == 7
 
 

@@ -3,6 +3,7 @@
 import json
 
 import pytest
+from msgspec.structs import replace
 
 from dra_builders import manifests, nvidia
 from dra_builders.shorthand import merged
@@ -10,7 +11,7 @@ from dra_cases.command import as_list, dra
 from dra_cases.published import settings_record
 from dra_cases.replays import gpu_node, machine, node_pool, objects_of, team
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure
+from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure, fraction_of, unit_of
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, FORMER_GPU, FORMER_GPU_TEXT, gpu_named
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.changed_charges import changed_charges
@@ -18,6 +19,7 @@ from dra_scheduling.cycle.recording.file_format import header_line, read_header
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.crds.device_usage import EARLIER_GPU
+from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.settings.table import KueueFractions
 
 SLICE, INTEL = "nvidia.com/mig-1g.10gb", "gpu.intel.com/xe"
@@ -113,11 +115,10 @@ CARDS = {
     "plugin": (gpu_node("n", 14, SLICE), {"limits": {SLICE: 1}}, 7),
     "static": ([*static_mig(*["1g.10gb"] * 14), of_profile("1g.10gb")], {"template": "1g.10gb"}, 7),
     "A30": ([*static_mig(*["1g.6gb"] * 8), of_profile("1g.6gb")], {"template": "1g.6gb"}, 4),
-    # A seventh of the compute has an eighth of the memory.
     "dynamic": (
         [manifests.node("n"), *nvidia.partitioned("n"), *nvidia.device_classes(), of_profile("1g.10gb")],
         {"template": "1g.10gb"},
-        8,
+        7,
     ),
 }
 
@@ -129,6 +130,33 @@ def test_a_limit_of_one_admits_the_slices_of_one_card(kind):
 
     assert waiting(*world) == 1
     assert waiting(*world, flags=("--gpu", FORMER_GPU_TEXT)) == count
+
+
+@pytest.mark.parametrize(("more", "count"), [(",counter=memory", 8), (",partitions=whole", 1)])
+def test_the_setting_comes_before_the_profile(more, count):
+    objects, asks, _ = CARDS["dynamic"]
+    flags = "--gpu", f"{nvidia.DRIVER},{nvidia.MIG_CLASS}{more}"
+
+    assert waiting(*objects, team("a", 1, 1), *pods("a", count + 1, **asks), flags=flags) == 1
+
+
+def dynamic_charge(profile, *, is_named=True):
+    cluster = cluster_of(*CARDS["dynamic"][0])
+    name = DeviceID(nvidia.DRIVER, "n", nvidia.PROFILES[profile].device_name(0, nvidia.PROFILES[profile].starts[0]))
+    device = cluster.pools.device(name)
+    device = device if is_named else replace(device, attributes={})
+    return fraction_of(DEFAULT_GPU, device, nvidia.DRIVER, {}, cluster.pools.counters(name.pool_key))
+
+
+@pytest.mark.parametrize("profile", nvidia.PROFILES)
+def test_a_profile_is_charged_the_same_by_plugin_and_by_dynamic_mig(profile):
+    of_plugin = unit_of(DEFAULT_GPU, f"nvidia.com/mig-{profile.replace('+', '.')}")
+
+    assert dynamic_charge(profile) == of_plugin == ONE_DEVICE * int(profile[0]) // 7
+
+
+def test_a_partition_without_a_profile_is_charged_its_memory():
+    assert dynamic_charge("3g.40gb", is_named=False) / ONE_DEVICE == pytest.approx(0.5, abs=0.01)
 
 
 @pytest.mark.parametrize("kind", ["plugin", "static", "A30"])
@@ -144,7 +172,7 @@ def test_waiting_pods_request_their_size_and_whole_cards_stay_exact(kind):
     )
     (whole,) = (pod for pod in cluster.placements.pods.values() if pod.metadata.name == "b-0")
 
-    assert 0.98 * ONE_DEVICE < cluster.charges.requested("a")["gpu"] <= ONE_DEVICE
+    assert ONE_DEVICE - count < cluster.charges.requested("a")["gpu"] <= ONE_DEVICE
     assert cluster.charges.is_exact(whole)
 
 

@@ -171,10 +171,11 @@ class _Recount:
         if device is None:
             return Fraction(1)
         totals = self._cluster.pools.counters(result.device_id.pool_key)
-        counter, profile = resource.counter or "memory" * resource.sizes_partitions, device.attributes.get("profile")
+        profile = (device.attributes["profile"].string or "") if "profile" in device.attributes else ""
+        counter = resource.counter or "memory" * (resource.sizes_partitions and not re.match(r"\dg\.\d+gb", profile))
         drawn = (one for one in device.consumes_counters if counter in one.counters)
         part = sum(Fraction(one.counters[counter].value.nano, totals[one.counter_set, counter]) for one in drawn)
-        part = part or _size(resource, (profile and profile.string) or "")
+        part = part or _size(resource, profile)
         consumed = {name: one.nano for name, one in result.consumed_capacity.items() if one.nano}
         taken = {name: Fraction(one, device.capacity[name].value.nano) for name, one in consumed.items()}
         if resource.capacity != "*" and resource.capacity not in device.capacity:
