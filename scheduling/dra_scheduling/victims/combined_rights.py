@@ -54,6 +54,11 @@ class CombinedRights(Reclaim):
         return bool(self.has_payers or self._stranding) + sum(bool(one.victim_attributes) for one in self.grounds) > 1
 
     @property
+    def may_keep_shares(self) -> bool:
+        """Always, since pods go on the other grounds whatever their queue uses."""
+        return True
+
+    @property
     def may_free_quota(self) -> bool:
         """Whether the job is not preemptible.
 

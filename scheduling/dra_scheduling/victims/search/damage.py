@@ -153,7 +153,7 @@ def narrowings(
         yield limits._replace(own_models=True)
     if field == "exceeds_branch":
         yield limits._replace(within_branch=True)
-    if field == "is_unfair":
+    if field == "is_unfair" and rights.may_keep_shares:
         yield limits._replace(within_branch=not damage.exceeds_branch, keeps_shares=True)
 
 

@@ -44,6 +44,20 @@ def test_where_counting_is_exact_a_search_takes_one_placement_and_a_proof_none(n
     assert figures(impossible_gang(nodes)) == (0, 0)
 
 
+def test_no_fairer_plan_is_sought_while_no_queue_is_above_its_fair_share() -> None:
+    def steps(nodes: int) -> int:
+        # One GPU of each node is idle, so both queues' requests fit their shares, but no node has two.
+        world = full(nodes, each=7)
+        world["quotas"]["own"] = {"quota": 2}
+        world["pods"]["h"] = {"gpus": 2, "queue": "own"}
+        found = search(world, EvictionSettings(consolidation=False))
+        assert found.victims is not None
+        assert (found.victims.reason, len(found.victims.pods)) == ("Reclaim", 1)
+        return found.steps
+
+    assert steps(24) == steps(6)
+
+
 def test_a_queue_at_its_limit_takes_a_few_placements() -> None:
     world = full(36, each=4)
     world["quotas"]["other"] = {"limit": 144}
