@@ -71,7 +71,7 @@ class ClusterCharges:
         self._is_demand_stale = False
         self._restored: tuple[LastCharge, ...] = ()
         self.pauses = PausedQueues(sources, journal, self._devices_asked)
-        self.protection = ProtectedPods(sources, gpu)
+        self.protection = ProtectedPods(sources, journal, gpu)
         self.protection.watchers.append(self._touch_keys)
         sources.jobs.watchers.append(self._touch_pods)
         sources.jobs.group_watchers.append(self._touch_group)
@@ -241,6 +241,8 @@ class ClusterCharges:
 
     def settle_protection(self) -> None:
         """Bring the `protection` up to date, so that its watchers hear of all changes."""
+        if self.protection.recounts.old:
+            self.protection.recounts.settle()
         if not self._journal.is_open and self.protection:
             self.book()
 
@@ -416,6 +418,8 @@ class ClusterCharges:
         """Note that the devices of these nodes have changed."""
         if self._capacity is not None:
             self._capacity.touch(reach)
+        if self.protection.recounts.old:
+            self.protection.recounts.touch_nodes(reach)
 
     def touch_node(self, name: str, now: Node | None) -> None:
         """Note that a node is about to be like this, or with None to be removed."""
