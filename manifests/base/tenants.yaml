@@ -89,6 +89,9 @@ spec:
     - name: sharedQueues
       expression: >-
         []
+    - name: sharesAll
+      expression: >-
+        '*' in variables.sharedQueues
     - name: allowed
       expression: >-
         variables.sharedQueues + ['', string(namespaceObject.metadata.labels['dra-scheduler.dev/queue'])]
@@ -100,10 +103,9 @@ spec:
     - name: queueLabels
       expression: >-
         variables.ofNamespace == '' ? ['kai.scheduler/queue', 'project'] : ['kai.scheduler/queue']
-    # Only a waiting pod reads the label of its namespace.
-    - name: unnamed
+    - name: mayNameNone
       expression: >-
-        variables.ofNamespace == '' || object.?spec.nodeName.orValue('') != '' ? 'default-queue' : variables.ofNamespace
+        variables.sharesAll || (variables.ofNamespace == '' ? 'default-queue' : variables.ofNamespace) in variables.allowed
     - name: isSemiPreemptible
       expression: >-
         oldObject != null && (oldObject.?spec.preemptibility.orValue('') == 'semi-preemptible' ||
@@ -151,7 +153,7 @@ spec:
     # Volcano fills in the queue `default`, which names none of ours.
     - message: this namespace may not use that queue
       expression: >-
-        oldObject != null ||
+        oldObject != null || variables.sharesAll ||
         variables.queueLabels.all(key, object.metadata.?labels[key].orValue('') in variables.allowed) &&
         object.metadata.?annotations['dra-scheduler.dev/queue'].orValue('') in variables.allowed &&
         (object.?spec.queue.orValue('') in variables.allowed ||
@@ -248,12 +250,12 @@ spec:
     - message: pods in this namespace need the label kai.scheduler/queue
       expression: >-
         oldObject != null || !variables.isPod || !variables.named ||
-        object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' || variables.unnamed in variables.allowed
+        object.metadata.?labels['kai.scheduler/queue'].orValue('') != '' || variables.mayNameNone
     # The role's relays have no queue, and no members.
     - message: a PodGroup in this namespace needs spec.queue
       expression: >-
         oldObject != null || request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
-        object.?spec.queue.orValue('') != '' || variables.unnamed in variables.allowed
+        object.?spec.queue.orValue('') != '' || variables.mayNameNone
 ---
 # A pod that ignores SIGTERM keeps its devices for the grace period of its deletion.
 apiVersion: admissionregistration.k8s.io/v1
@@ -333,9 +335,12 @@ spec:
         ['dra-scheduler.dev/granted', 'dra-scheduler.dev/queue'].all(key,
         object.metadata.?annotations[key] == (oldObject == null ? optional.none() : oldObject.metadata.?annotations[key])) ||
         !variables.hasDevices || variables.isAdministrator
+    # Where this scheduler is the only one, such pods as a driver's validator have its name without having chosen it.
     - message: a pod with devices that names this scheduler cannot have a nodeName. Choose its node by a nodeSelector
       expression: >-
-        oldObject != null || object.spec.?nodeName.orValue('') == '' || !variables.hasDevices || variables.isAdministrator
+        oldObject != null || object.spec.?nodeName.orValue('') == '' || !variables.hasDevices ||
+        object.spec.schedulerName == 'default-scheduler' && !object.metadata.?labels['kai.scheduler/queue'].hasValue() ||
+        variables.isAdministrator
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

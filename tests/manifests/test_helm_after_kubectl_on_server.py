@@ -104,3 +104,22 @@ def test_the_gpu_hours_outlive_an_installation_and_the_next_one_counts_on(admin,
 
     admin.run(ended.stderr.partition("To remove them: ")[2].splitlines()[0])
     assert {"DailyUsage", "DeviceUsage"}.isdisjoint(one["spec"]["names"]["kind"] for one in api.items(DEFINITIONS))
+
+
+def test_no_installer_opens_what_a_network_policy_of_the_administrator_closes(admin):
+    def installers_with_ours():
+        chart = "helm template dra manifests/chart -n home --dry-run=server --take-ownership"
+        return ["kind: NetworkPolicy" in admin.run(command) for command in (chart, "dra install --no-crds -n home")]
+
+    def add_policy(name, **labels):
+        kind = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy"}
+        spec = {"podSelector": {"matchLabels": labels}}
+        admin.api.create(kind | {"metadata": {"name": name, "namespace": "home"}, "spec": spec})
+
+    admin.run("kubectl create namespace home")
+    add_policy("dra-scheduler-metrics")
+    add_policy("of-another-program", app="web")
+    assert installers_with_ours() == [True, True]
+
+    add_policy("deny-all")
+    assert installers_with_ours() == [False, False]

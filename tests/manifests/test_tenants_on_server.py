@@ -552,13 +552,19 @@ def test_without_shared_queues_a_pod_needs_a_queue_of_its_own_or_of_its_namespac
     assert not refusal(tenant, new("Pod", {QUEUE: "own"}))
     assert not refusal(tenant, new("Pod", {}))
     on_node = {"spec": {"nodeName": "worker"}}
-    assert "need the label" in refusal(tenant, merged(new("Pod", {}), on_node))
+    assert not refusal(tenant, merged(new("Pod", {}), on_node))
     assert not refusal(tenant, merged(new("Pod", {QUEUE: "own"}), on_node))
 
     admin.run("kubectl label --overwrite namespace default dra-scheduler.dev/queue=")
 
     wait_until(lambda: "need the label" in refusal(tenant, new("Pod", {})), "the empty label to count")
     assert not refusal(tenant, merged(new("Pod", {}), {"spec": {"schedulerName": "default-scheduler"}}))
+
+
+def test_a_star_shares_every_queue(admin: Administrator, tenant: ApiClient) -> None:
+    admin.run(f"{HELM} --set 'tenants.sharedQueues={{*}}'")
+
+    wait_until(lambda: not refusal(tenant, new("Pod", {QUEUE: "any"})), "the wider policy")
 
 
 def test_with_a_label_of_its_own_the_policy_checks_the_queue_of_the_namespace(

@@ -75,12 +75,14 @@ def test_a_setting_reaches_every_role_once() -> None:
 
 
 def test_without_fractions_nothing_is_left_that_an_old_server_refuses() -> None:
-    objects = printed("--no-crds", "--without=fractions")
+    ended = dra("install", "--offline", "--no-crds", "--without=fractions")
+    objects = list(yaml.safe_load_all(ended.out))
 
     policies = {(one["kind"], one["metadata"]["name"]) for one in objects if one["kind"].endswith("AdmissionPolicy")}
     names = ("jobs", "queues", "tenant-deletions", "tenant-neighbours", "tenants")
     assert policies == {("ValidatingAdmissionPolicy", f"dra-scheduler-{name}") for name in names}
     assert '"allDevices":true' not in str(objects)
+    assert "can give out the same GPU" in ended.err
 
 
 def test_another_namespace_is_named_everywhere_but_not_created() -> None:

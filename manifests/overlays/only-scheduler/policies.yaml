@@ -372,6 +372,8 @@ spec:
   variables:
   - name: sharedQueues
     expression: '[]'
+  - name: sharesAll
+    expression: '''*'' in variables.sharedQueues'
   - name: allowed
     expression: variables.sharedQueues + ['', string(namespaceObject.metadata.labels['dra-scheduler.dev/queue'])]
   - name: ofNamespace
@@ -379,8 +381,8 @@ spec:
       : '''''
   - name: queueLabels
     expression: 'variables.ofNamespace == '''' ? [''kai.scheduler/queue'', ''project''] : [''kai.scheduler/queue'']'
-  - name: unnamed
-    expression: 'variables.ofNamespace == '''' || object.?spec.nodeName.orValue('''') != '''' ? ''default-queue'' : variables.ofNamespace'
+  - name: mayNameNone
+    expression: 'variables.sharesAll || (variables.ofNamespace == '''' ? ''default-queue'' : variables.ofNamespace) in variables.allowed'
   - name: isSemiPreemptible
     expression: oldObject != null && (oldObject.?spec.preemptibility.orValue('') == 'semi-preemptible' || oldObject.metadata.?labels['kai.scheduler/preemptibility'].orValue('')
       == 'semi-preemptible' || oldObject.?spec.?template.?metadata.?labels[?'kai.scheduler/preemptibility'].orValue('') ==

@@ -15,6 +15,7 @@ from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME
 FRACTIONS_POLICY = "dra-scheduler-fractions"
 """The name of both admission policies for fractions of GPUs, and of their bindings."""
 TENANTS_POLICIES = ("dra-scheduler-tenants", "dra-scheduler-tenant-deletions", "dra-scheduler-tenant-neighbours")
+RISK = "kube-scheduler keeps the GPU pods of namespaces without a queue, and can give out the same GPU"
 OLD_VERSIONS = "docs/operate/other-schedulers.md#on-kubernetes-134-and-135"
 
 
@@ -88,9 +89,10 @@ def _tell(arguments: argparse.Namespace, target: TargetCluster, options: Json) -
                 f"and taint some nodes for this scheduler: {OLD_VERSIONS}"
             )
             raise UnusableInputError(InputProblem("cluster", "", "", message))
-        risk = "kube-scheduler keeps the GPU pods of namespaces without a queue, and can give out the same GPU"
-        note("", f"before Kubernetes 1.36, {risk}: {OLD_VERSIONS}")
-    elif FRACTIONS not in arguments.without and (dropped := _dropped_flags(target.opt_in, arguments, options)):
+        note("", f"before Kubernetes 1.36, {RISK}: {OLD_VERSIONS}")
+    elif FRACTIONS in arguments.without:
+        note("", f"with --without {FRACTIONS} no policy changes a pod or a Job, so {RISK}: {OLD_VERSIONS}")
+    elif dropped := _dropped_flags(target.opt_in, arguments, options):
         note(f"policy {OPT_IN_POLICY}", f"applying this turns off {dropped}; repeat the flags that you want to keep")
     if arguments.no_operator and options:
         how = f"run `dra-operator --opt-in '{compact_json(options)}'`, or give `kopf run` the same in DRA_OPT_IN"

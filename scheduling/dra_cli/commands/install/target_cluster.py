@@ -14,11 +14,14 @@ from dra_cli.sources.helm_releases import HelmRelease, release_in
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.sources.opt_in_policy import POLICIES, terms_in_force
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
+from dra_scheduling.model.metadata.own_label import PROJECT
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 MUTATING_POLICY = "MutatingAdmissionPolicy"
+NETWORK_POLICY = "dra-scheduler-metrics"
 
 
 class TargetCluster(NamedTuple):
@@ -30,6 +33,8 @@ class TargetCluster(NamedTuple):
     opt_in: OptInTerms = BY_LABEL_ONLY
     release: HelmRelease | None = None
     """Which may adopt the CRDs and policies. Unasked, a mark could take them from a release of another name."""
+    network_policy: str = ""
+    """The administrator's own for the operator's pods. Policies add up, so ours would open what it closes."""
 
 
 def note(subject: str, message: str) -> None:
@@ -83,6 +88,16 @@ async def _examine(cluster: ExaminedCluster, definitions: Sequence[str], namespa
         terms = terms_in_force(cluster.live)
     with suppress(ApiError):
         release = await release_in(cluster, namespace)
-    return TargetCluster(
-        owners, await serves_mutating_policies(cluster), opt_in=terms or BY_LABEL_ONLY, release=release
-    )
+    guard = ""
+    with suppress(ApiError):
+        listed = await cluster.items(f"/apis/networking.k8s.io/v1/namespaces/{namespace}/networkpolicies")
+        guard = next((policy["metadata"]["name"] for policy in listed if _guards_operator(policy)), "")
+    is_served = await serves_mutating_policies(cluster)
+    return TargetCluster(owners, is_served, opt_in=terms or BY_LABEL_ONLY, release=release, network_policy=guard)
+
+
+def _guards_operator(policy: Json) -> bool:
+    """Whether somebody else's NetworkPolicy may select pods of the operator. The chart asks the same."""
+    labels = policy["spec"].get("podSelector", {}).get("matchLabels", {})
+    selects = all(value == PROJECT or key == "app.kubernetes.io/component" for key, value in labels.items())
+    return selects and "Ingress" in policy["spec"]["policyTypes"] and policy["metadata"]["name"] != NETWORK_POLICY
