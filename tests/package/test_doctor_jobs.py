@@ -156,7 +156,7 @@ def test_a_job_that_names_a_queue_of_another_shard_is_told_the_label_that_mends_
 
 
 JOBS = {
-    "a gang": (job(GANG), True),
+    "a gang": (job(GANG, backoffLimit=0), True),
     "it ignores evictions": (job(GANG, **IGNORING), False),
     "no gang": (job({}), False),
     "another scheduler": (job(GANG, "other"), False),
@@ -169,6 +169,11 @@ def test_a_gang_that_evictions_can_fail_is_found_by_both_commands(body, is_found
 
     assert [one.details for one in by_doctor] == [("default/big",)] * is_found
     assert [one.partition(":")[0] for one in by_check] == ["warning Job default/big $.spec.podFailurePolicy"] * is_found
+
+
+def test_a_new_job_that_admission_gives_its_policy_is_found_only_if_it_was_stored_without() -> None:
+    assert findings(json.dumps(job(GANG))) == []
+    assert [one.details for one in gang_findings(parsed(*with_pods(job(GANG))), NAMES)] == [("default/big",)]
 
 
 @pytest.mark.parametrize(

@@ -21,7 +21,8 @@ from dra_scheduling.model.shards import SHARD_LABEL
 from dra_scheduling.settings.table import SchedulingOptions
 from dra_scheduling.wire import read
 
-EXAMPLE = "gpu.example.com"
+EXAMPLE = "fast-gpu.example.com"
+"""It does not count by default."""
 
 
 def examined(objects, answers=None):

@@ -19,6 +19,8 @@ _FEWER_SLICES = {
     **dict.fromkeys(("1g.16gb", "2g.32gb"), 2),  # RTX PRO 4500
 }
 """Not the RTX PRO 5000, whose profiles have the names of an H100's."""
+PROFILE = "profile"
+"""The attribute in which a published partition names its profile."""
 _PROFILE = re.compile(r"(?<![0-9a-z])(?:([1-7])c\.)?(([1-7])g\.[0-9]+gb)")
 
 
@@ -37,11 +39,11 @@ def parts_of_resource(name: str) -> int:
 
 def has_profile(device: Device) -> bool:
     """Whether a published device names a profile that tells its size."""
-    profile = device.attributes.get("profile")
+    profile = device.attributes.get(PROFILE)
     return profile is not None and _PROFILE.search(profile.string or "") is not None
 
 
 def parts_of_device(device: Device) -> int:
     """Return the `CARD_PARTS` of a published device."""
-    profile = device.attributes.get("profile")
+    profile = device.attributes.get(PROFILE)
     return CARD_PARTS if profile is None else parts_named(profile.string or "")

@@ -21,7 +21,7 @@ def deployed(*, is_of_helm, opt_in=""):
     [
         ((), "`dra install --no-operator | kubectl apply -f -`"),
         (deployed(is_of_helm=False), "`dra install --no-operator --namespace own --set DRA_SCHEDULER_NAME=gpu |"),
-        (deployed(is_of_helm=False, opt_in='{"allDevices":true}'), "with the same --all-devices"),
+        (deployed(is_of_helm=False, opt_in='{"allDevices":true}'), "with the same flags"),
         (deployed(is_of_helm=True), "(Helm: optIn.enabled=true)"),
     ],
 )

@@ -48,7 +48,7 @@ def test_a_gang_never_goes_where_one_pod_would_do(size: int, rights: str) -> Non
     [
         ({"parentUUID": "card", "profile": "2g.20gb"}, 285),
         ({"parentUUID": "card", "profile": "fast"}, 1000),
-        ({"profile": "2g.20gb"}, 1000),
+        ({"profile": "2g.20gb"}, 285),
     ],
 )
 def test_a_fixed_partition_loses_and_gains_the_work_of_its_profile(told: Json, part: int) -> None:

@@ -23,7 +23,7 @@ def of_cron_job(template, **metadata):
         ({}, {"schedulerName": "dra-schedular"}),
         (QUEUED, {"schedulerName": None}),
         ({}, {"resourceClaims": [{"name": "gpu", "resourceClaimTemplateName": "absent"}]}),
-        ({"annotations": {"kai.scheduler/batch-min-member": "2"}}, {}),
+        ({"annotations": {"kai.scheduler/batch-min-member": "2"}}, {"restartPolicy": "OnFailure"}),
     ],
 )
 def test_it_has_the_findings_of_its_job(metadata, fields):

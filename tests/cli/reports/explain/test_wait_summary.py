@@ -311,6 +311,8 @@ def test_a_gang_job_that_counts_evictions_as_failures_is_warned():
     assert not [line for line in said(world) if line.startswith("Warning")]
 
     del world.job["spec"]["podFailurePolicy"]
+    # Admission gives no policy to a Job that accepts no retry.
+    world.job["spec"]["backoffLimit"] = 0
 
     assert "podFailurePolicy" in said(world)[-1]
 
