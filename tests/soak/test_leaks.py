@@ -14,6 +14,7 @@ from dra_bench.churn import VirtualSite
 from dra_bench.processes import anonymous_mib
 from dra_operator.host import COLLECTION_SECONDS, OperatorHost
 from dra_scheduling.model.ids import shared_key
+from dra_scheduling.queues import daily_hours, device_hours
 from dra_soak.census import census
 from dra_soak.replica import Replica
 from dra_soak.virtual_loop import VirtualLoop
@@ -41,7 +42,10 @@ BOUNDED = {
 """Each has a limit of its own, which so few tenants do not reach."""
 
 
-def test_nothing_grows_with_the_tenants_that_have_gone() -> None:
+def test_nothing_grows_with_the_tenants_that_have_gone(monkeypatch) -> None:
+    # GPU hours outlast their tenant until the record is full. Here the first wave fills it.
+    monkeypatch.setattr(device_hours, "MOST_RECORD_BYTES", TENANTS * device_hours.BYTES_PER_ENTRY)
+    monkeypatch.setattr(daily_hours, "MOST_DAY_BYTES", TENANTS * device_hours.BYTES_PER_ENTRY)
     # One node stays. The caches of two could fill in two waves in a row, which would look like a leak.
     site = VirtualSite(1, DRA_LEASE_SECONDS="600")
     standby = Replica(site.replica.network, "standby", Random(1), site.replica.environment)

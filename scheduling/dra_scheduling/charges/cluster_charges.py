@@ -661,6 +661,7 @@ class ClusterCharges:
         self.protection.touch_all()
         if not tree:
             self._book = self._followed = self._capacity = self._requests = None
+            self._kept_at = ()
             return
         resources = (self.gpu, *tree.device_resources.values())
         if book is None or book.reader.measure.written != resources:

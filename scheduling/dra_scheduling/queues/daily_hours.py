@@ -109,13 +109,18 @@ def _through_gap(latest: DailyUsageStatus, sample: ModelSample) -> Sums:
 
 
 def _entries(day: _Day) -> tuple[DailyUsageEntry, ...]:
-    """Return the rows. In a record that fills up, the smallest lose their namespace, and at last all their names."""
+    """Return the rows. In a record that fills up, the smallest lose their namespace, and at last all their names.
+
+    The day then forgets those names too, unless they use GPUs and may yet earn a row.
+    """
     rows: dict[Account, tuple[float, float]] = {}
-    size = 0
+    size, kept = 0, defaultdict[Account, float](float)
     for account in sorted({*day.seconds, *day.devices}, key=lambda one: (-day.seconds.get(one, 0), one)):
         row = account if size < MOST_DAY_BYTES * 3 // 4 else (account[0], OTHERS, account[2])
         if row not in rows and (size := size + entry_bytes(row)) > MOST_DAY_BYTES:
             row = OTHERS, OTHERS, OTHERS
         seconds, devices = rows.get(row, (0.0, 0.0))
         rows[row] = seconds + day.seconds.get(account, 0.0), devices + day.devices.get(account, 0.0)
+        kept[account if account in day.devices else row] += day.seconds.get(account, 0.0)
+    day.seconds = kept
     return tuple(DailyUsageEntry(*row, round(seconds, 6), devices) for row, (seconds, devices) in sorted(rows.items()))

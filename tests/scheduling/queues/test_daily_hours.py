@@ -95,3 +95,16 @@ def test_a_full_day_keeps_its_sum_through_a_restart_and_if_it_can_that_of_each_q
     assert sum(one.device_seconds for one in day.entries) == 3000 * 12
     assert any(one.queue == OTHERS for one in day.entries) == (queues > 10)
     assert len(json.dumps(write(DailyUsage(ObjectMeta(name="default"), day)))) < MOST_DAY_BYTES
+
+
+def test_a_full_day_keeps_the_sum_of_each_queue_when_its_namespaces_have_gone():
+    used = sample({(f"team-{number % 10}", f"n{number}", "m"): 1 for number in range(3000)})
+    meter = DailyMeter(DailyUsageStatus(), used, 1000)
+    meter.sample(sample({}), 1012)
+
+    for _ in range(3):
+        day, _ = meter.oldest()
+
+        assert any(one.namespace == OTHERS for one in day.entries)
+        assert sum(one.device_seconds for one in day.entries) == 3000 * 12
+        assert sum(one.device_seconds for one in day.entries if one.queue == "team-7") == 300 * 12

@@ -21,7 +21,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.metadata.guest_pods import is_guest
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
-from dra_scheduling.queues.amounts import NODE_RESOURCES
+from dra_scheduling.queues.amounts import NODE_RESOURCES, OWN_PODS
 from dra_scheduling.wire import KubernetesObject
 
 NEW_RANK = ClusterEvent.VICTIMS | RELEASED | ClusterEvent.DOMAINS
@@ -65,7 +65,7 @@ class ShareChanges(LoopPart):
 
         That need not change any share, but the new jobs may tip the balance for one that was refused its victims.
         """
-        charges, has_grown = self._cluster.charges, False
+        charges, has_grown, known = self._cluster.charges, False, len(self._claims)
         self._mark, touched = charges.touched_since(self._mark)
         for leaf in map(self._cluster.queues.leaf, touched):
             now = {name: one for name, one in charges.claimed(leaf).items() if name not in NODE_RESOURCES}
@@ -74,7 +74,18 @@ class ShareChanges(LoopPart):
                 one > before.get(name, 0) and charges.staying(leaf).get(name, 0) < self.state.get(name, {}).get(leaf, 0)
                 for name, one in now.items()
             )
+        if len(self._claims) > max(known, len(self._cluster.queues)):
+            self._forget_gone()
         return has_grown
+
+    def _forget_gone(self) -> None:
+        """Drop the claims of queues that have neither a Queue nor pods any more. These never count as touched."""
+        objects, requested = self._cluster.queues.objects, self._cluster.charges.requested
+        self._claims = {
+            leaf: claim
+            for leaf, claim in self._claims.items()
+            if leaf.removesuffix(OWN_PODS) in objects or requested(leaf)
+        }
 
 
 class VictimChangeState(Value, frozen=True):
