@@ -102,7 +102,7 @@ class EvictionAttempt:
             except BudgetError as error:
                 return GiveUp(f"a PodDisruptionBudget does not allow the eviction of {victim.key}: {error.message}")
             except ApiError as error:
-                if not isinstance(error, MissingError | ConflictError) or _is_running(await self._read(victim)):
+                if not _may_be_gone(error) or _is_running(await self._read(victim)):
                     return _stop_at(victim, error)
         return None
 
@@ -148,6 +148,11 @@ class EvictionAttempt:
     async def _read(self, victim: Victim) -> Pod | None:
         pod = await read_pod(self._ports.pods, victim.key)
         return pod if pod is not None and pod.metadata.uid == victim.uid else None
+
+
+def _may_be_gone(error: ApiError) -> bool:
+    """Whether a pod that is gone or replaced gets this answer. A status patch with another UID is called invalid."""
+    return isinstance(error, MissingError | ConflictError) or error.code == HTTPStatus.UNPROCESSABLE_ENTITY
 
 
 def _stop_at(victim: Victim, error: ApiError) -> Stop:

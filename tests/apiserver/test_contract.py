@@ -370,7 +370,7 @@ async def a_watch_tells_what_enters_and_leaves_its_selection(talk: Conversation)
     for query, kinds in told.items():
         assert talk.events(f"{path}?{query}", pod.metadata.resource_version, 2) == [(one, "p") for one in kinds]
     gone = new_pod(talk, "gone")
-    await KubeEvictions(talk).delete(gone)
+    await KubeEvictions(talk).delete_unmarked(gone)
     assert talk.events(path, gone.metadata.resource_version, 2) == [("MODIFIED", "gone"), ("DELETED", "gone")]
     kept = talk.create(lease("kept", finalizers=[KEEP]))
     talk.call("DELETE", talk.path_of(kept))

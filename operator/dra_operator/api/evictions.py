@@ -52,6 +52,10 @@ class KubeEvictions:
         """
         condition = write_value(AGAINST_BUDGET) | {"lastTransitionTime": time_of(wall_time() // 1)}
         await patch_status(self._api, pod, {"conditions": [condition]})
+        await self.delete_unmarked(pod)
+
+    async def delete_unmarked(self, pod: Pod) -> None:
+        """Delete the pod as `delete` does, but do not mark it as preempted, which needs the right to its status."""
         await self._api.request("DELETE", PODS.object_path(pod.key), _only(pod))
 
     async def _post(self, pod: Pod, query: str, version: str = "") -> None:

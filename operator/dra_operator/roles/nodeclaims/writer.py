@@ -199,7 +199,7 @@ class StepWriter:
     async def end(self, pod: Pod) -> None:
         """Delete the pod, whatever budgets say; it has its own time to end."""
         with suppress(MissingError, ConflictError):
-            await KubeEvictions(self._api).delete(pod)
+            await KubeEvictions(self._api).delete_unmarked(pod)
             message = "deleted, because its node's termination grace period ends"
             record_eviction(pod, EvictionCause.NODE_DRAINED, message)
 

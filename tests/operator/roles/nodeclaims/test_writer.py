@@ -185,6 +185,13 @@ async def test_a_pod_of_the_same_name_is_neither_evicted_nor_deleted(server: Mem
     assert POD in server.objects
 
 
+async def test_a_pod_is_ended_without_the_status_patch_that_the_role_has_no_right_to(server: MemoryApi) -> None:
+    server.put(POD, {"metadata": {"name": "p", "uid": pod("p").metadata.uid}})
+
+    await StepWriter(server, ManualClock()).end(pod("p"))
+    assert (len(server.writes()), server.objects) == (1, {})
+
+
 async def test_a_label_that_the_cloud_has_set_meanwhile_stays(server: MemoryApi) -> None:
     node(server, labels={"zone": "theirs"})
     step = ChangeNode(name="n1", uid="uid-n1", default_labels={"zone": "ours", "type": "ours"})
