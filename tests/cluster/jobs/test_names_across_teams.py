@@ -165,3 +165,25 @@ def test_the_next_scheduler_finds_the_awaited_pod_of_another_namespace(is_starte
     (site := TeamSite(nodes=("n1", "n2"))).run(story)
 
     assert site.names.leaks == []
+
+
+def test_a_victim_that_has_gone_is_told_as_before_while_others_are_awaited():
+    async def story(site: TeamSite) -> None:
+        site.set_quotas(kiwi=0)
+        borrower = site.submit("kiwi", "plain", 2, pods=2)
+        await site.pass_time(20)
+        first, second = site.pods_of(borrower)
+        job = site.submit("mango", "bare", 4)
+        await asyncio.sleep(10)
+
+        def told() -> str:
+            return site.stored.get("Pod", MANGO, job["metadata"]["name"])["status"]["conditions"][0]["message"]
+
+        before = told()
+        site.stored.delete(first, 0)
+        await asyncio.sleep(10)
+
+        assert all(f"{pod['metadata']['uid']} of queue first" in before for pod in (first, second))
+        assert told() == before
+
+    TeamSite(nodes=("n1",)).run(story)

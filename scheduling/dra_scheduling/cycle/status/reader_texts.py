@@ -1,5 +1,6 @@
 """The loop's texts as the users of one namespace may read them."""
 
+import re
 from functools import partial
 
 from dra_scheduling.cluster import Cluster
@@ -8,11 +9,39 @@ from dra_scheduling.jobs.job_names import UNKNOWN_KIND, Pseudonym, hidden_from
 from dra_scheduling.jobs.members.membership import GROUP_PREFIX
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
 
 
-def without_foreign_names(cluster: Cluster, namespace: str, text: str) -> str:
-    """Return a text with the UID and queue of each object of another namespace in place of its name."""
-    return hidden_from(namespace, text, partial(_identity, cluster))
+class ReaderTexts:
+    """Texts for the readers of waiting pods, while the cluster does not change."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._victims: dict[JobKey, dict[ObjectKey, str]] = {}
+
+    def without_foreign_names(self, pod: Pod, text: str) -> str:
+        """Return a text with the UID and queue of each object of another namespace in place of its name."""
+        return hidden_from(pod.metadata.namespace, text, partial(self._identify, pod))
+
+    def _identify(self, pod: Pod, kind: str, key: ObjectKey) -> Pseudonym | None:
+        if kind or self._cluster.pod(key) or not (uid := self._victims_of(pod).get(key)):
+            return _identity(self._cluster, kind, key)
+        # A victim that has gone reads as before. Otherwise the end of each would cost a write and an Event.
+        shown = (
+            re.search(rf"(?<!\S){re.escape(uid)} of queue ([-.\w]*\w)", one.message) for one in pod.status.conditions
+        )
+        return Pseudonym(uid, next((found[1] for found in shown if found), ""))
+
+    def _victims_of(self, pod: Pod) -> dict[ObjectKey, str]:
+        """Return the UIDs of the pods that the promises of the pod's job await."""
+        jobs, placements = self._cluster.jobs, self._cluster.placements
+        if not placements.promise_of(pod.metadata.uid):
+            return {}
+        if (job := jobs.job_of(pod)).key not in self._victims:
+            promises = (placements.promise_of(one.metadata.uid) for one in (pod, *jobs.members(job)))
+            terms = filter(None, (one.assignment.promise for one in promises if one))
+            self._victims[job.key] = {victim.key: victim.uid for one in terms for victim in one.victims}
+        return self._victims[job.key]
 
 
 def _identity(cluster: Cluster, kind: str, key: ObjectKey) -> Pseudonym | None:

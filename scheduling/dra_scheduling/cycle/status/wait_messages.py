@@ -26,7 +26,7 @@ from dra_scheduling.cycle.decisions import BindGroup, Decisions, PodCondition
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.cycle.status.fault_messages import faulty_nodes_text, lost_to_faults
 from dra_scheduling.cycle.status.partial_jobs import MissingGang, partial_job
-from dra_scheduling.cycle.status.reader_texts import without_foreign_names
+from dra_scheduling.cycle.status.reader_texts import ReaderTexts
 from dra_scheduling.disruption import Stay
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_ON_NODE, NOT_SERVED, extended_names
 from dra_scheduling.fit.plugins.device_plugin_migration import ANNOUNCED_TWICE
@@ -128,6 +128,7 @@ def message_maker(
     """Return `wait_message` for a cluster that does not change meanwhile. Thousands of equal pods wait at once."""
     known: dict[object, str] = {}
     counted: KnownRoom = {}
+    reader = ReaderTexts(cluster) if hides_names else None
     hints: dict[object, MissingGang | None] = {}
 
     def message_of(one: PodCondition) -> str:
@@ -150,7 +151,7 @@ def message_maker(
             (absent := cluster.blocked.absence(one.pod)) and absent.message,
         )
         if key not in known:
-            known[key] = wait_message(cluster, one, other_shard, counted, hides_names=hides_names)
+            known[key] = wait_message(cluster, one, other_shard, counted, reader=reader)
         return known[key]
 
     return message_of
@@ -162,15 +163,15 @@ def wait_message(
     other_shard: OtherShardOf = no_other_shard,
     counted: KnownRoom | None = None,
     *,
-    hides_names: bool = False,
+    reader: ReaderTexts | None = None,
 ) -> str:
-    """Return the message of the pod's condition `PodScheduled`. One that is to be stored `hides_names` of others."""
+    """Return the message of the pod's condition `PodScheduled`. With a `reader`, it hides the names of others."""
     pod, reason = outcome.pod, outcome.reasons[0].reason if outcome.reasons else ""
     if reason == NO_QUEUE:
         mistake = in_other_shard(cluster, pod, other_shard) or MissingQueue.of(cluster.jobs, pod)
         return shortened(str(mistake), LONGEST_MESSAGE)
     namespace = pod.metadata.namespace
-    hidden: Callable[[str], str] = partial(without_foreign_names, cluster, namespace) if hides_names else str
+    hidden: Callable[[str], str] = partial(reader.without_foreign_names, pod) if reader else str
 
     def named(text: str) -> str:
         return cluster.jobs.named(hidden(text), namespace, reason)
