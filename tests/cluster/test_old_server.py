@@ -151,5 +151,4 @@ def test_the_crds_of_another_program_are_replaced_only_on_request(admin) -> None
     assert QUEUES in printed()[0]
     chart = admin.run(f"{HELM} --set crds.karpenter=false")
     assert "kind: MutatingAdmissionPolicy" not in chart
-    assert "does not serve MutatingAdmissionPolicy" in chart
-    assert "dra-scheduler.dev/opt-in has no effect" in chart
+    assert "Before Kubernetes 1.36, kube-scheduler keeps the GPU pods of namespaces without a queue" in chart

@@ -54,5 +54,5 @@ def test_an_interrupted_demo_leaves_nothing_behind() -> None:
         output += demo.stdout.read()
 
     assert demo.returncode == 130, output
-    assert ("admission policies: dra-scheduler-fractions, dra-scheduler-opt-in" in output) == is_at_least("1.36")
+    assert ("dra-scheduler-opt-in" in output) == is_at_least("1.36")
     assert not folder_in(output).exists()

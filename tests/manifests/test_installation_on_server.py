@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import re
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
@@ -98,6 +99,10 @@ def refusal_to_uninstall(admin: Administrator, *words: str) -> str:
 
 def uninstall_twice(admin: Administrator) -> None:
     admin.run(UNINSTALL * 2)
+    # The GPU hours stay, until the printed command removes them.
+    said = dra("uninstall", f"--kubeconfig={admin.plane.kubeconfig}").err
+    for command in re.findall(r"kubectl delete crd [a-z. -]+dev", said):
+        admin.run(command)
     assert admin.run(f"kubectl get {KINDS} -A {OURS} -o name") == ""
 
 

@@ -166,7 +166,7 @@ def test_a_stop_before_the_start_has_ended_is_clean(
 def test_a_process_ends_to_be_started_again_when_the_cluster_begins_to_serve_a_kind(
     replicas: Operators, proxy: Proxy, ground: World
 ) -> None:
-    command = hurried("upgrades", PERIOD_SECONDS=1, CONFIRM_SECONDS=0.1)
+    command = hurried("served_kinds", PERIOD_SECONDS=1, CONFIRM_SECONDS=0.1)
     operator = replicas.add("upgraded", roles="scheduler,binder", account=ALL_ROLES, command=command)
     proxy.disturb(Match(method="GET", path="^/apis/karpenter.sh/v1$"), answer(404), times=0)
     operator.run()

@@ -108,7 +108,8 @@ def test_status_metrics_and_usage_follow_the_pods(world: World, scheduler: Runni
     world.pending("c", f"queue {top}, does not exist")
     wait_until(lambda: figures(team) == ["0", "0", "3", "Orphan"], "the orphan's status")
 
-    world.create(queue(top, deviceResources=[{"name": "card", "quota": 2}]))
+    # The cards count as gpu too.
+    world.create(queue(top, resources={"gpu": {"quota": 2}}, deviceResources=[{"name": "card", "quota": 2}]))
 
     wait_until(lambda: figures(team) == ["2", "2", "3", "Valid", "OverQuota"], "the team's status")
     wait_until(lambda: figures(top) == ["2", "2", "3", "Valid"], "the parent's status")

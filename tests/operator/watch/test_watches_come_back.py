@@ -75,7 +75,7 @@ def test_a_time_in_which_a_kind_is_not_served(operator: RunningOperator, proxy: 
     assert_comes_back(ground)
 
 
-@pytest.mark.parametrize("command", [hurried("tuning", SILENT_SECONDS=8)], ids=["hurried"])
+@pytest.mark.parametrize("command", [hurried("kopf_settings", SILENT_SECONDS=8)], ids=["hurried"])
 def test_watches_that_are_open_and_silent(operator: RunningOperator, proxy: Proxy, ground: World) -> None:
     wait_until(lambda: proxy.freeze_watches() >= 7, "open watches")
 
