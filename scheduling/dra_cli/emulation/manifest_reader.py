@@ -27,7 +27,7 @@ from dra_cli.manifests.unknown_fields import built_in_kinds, schema_faults
 from dra_cli.terminal.problems import InputProblem
 from dra_scheduling import wire
 from dra_scheduling.jobs.opt_in import OptIn
-from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
+from dra_scheduling.jobs.opt_in_terms import DEFAULT_OPT_IN, OptInTerms
 from dra_scheduling.jobs.owners.owner_kinds import parent_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import PriorityClass
@@ -97,7 +97,7 @@ class ManifestReader:
         kept: Kept,
         scheduler_names: frozenset[str],
         budget: PodBudget,
-        opt_in: OptInTerms = BY_LABEL_ONLY,
+        opt_in: OptInTerms = DEFAULT_OPT_IN,
     ) -> None:
         self.scheduler_names = scheduler_names
         self._namespaces: dict[str, Namespace] = {}

@@ -13,7 +13,7 @@ from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
 from dra_scheduling.fit.scoring.profiles import PACK, profile_named
 from dra_scheduling.jobs.members.membership import Grouping
-from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms, opt_in_terms_of
+from dra_scheduling.jobs.opt_in_terms import DEFAULT_OPT_IN, OptInTerms, opt_in_terms_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
 from dra_scheduling.model.node_faults import FaultMarks
@@ -42,7 +42,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     """
 
     scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
-    opt_in: OptInTerms = BY_LABEL_ONLY
+    opt_in: OptInTerms = DEFAULT_OPT_IN
     features: Features = DEFAULT_FEATURES
     node_class_groups: frozenset[str] | None = None
     delegates: bool = False

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from msgspec.structs import replace
 
 from dra_scheduling.extended_resources.resource_names import DeviceRank, device_rank, is_device_name
-from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
+from dra_scheduling.jobs.opt_in_terms import DEFAULT_OPT_IN, OptInTerms
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES, SYSTEM_NAMESPACE
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.metadata.fractions import GPU_FRACTION, GPU_MEMORY
@@ -37,7 +37,7 @@ class OptIn:
     """The admission policy. `namespaces` may change, and one that is not among them is taken to be unchanged."""
 
     def __init__(
-        self, namespaces: Mapping[str, Namespace], scheduler_names: frozenset[str], terms: OptInTerms = BY_LABEL_ONLY
+        self, namespaces: Mapping[str, Namespace], scheduler_names: frozenset[str], terms: OptInTerms = DEFAULT_OPT_IN
     ) -> None:
         self._namespaces, self._names, self.terms = namespaces, scheduler_names, terms
         self.is_guest: Callable[[Pod], bool] = is_guest

@@ -38,7 +38,7 @@ class OptInTerms(Value, frozen=True, kw_only=True, forbid_unknown_fields=True):
         return bool(self.all_devices or self.node_selector or self.tolerations)
 
 
-BY_LABEL_ONLY = OptInTerms()
+DEFAULT_OPT_IN = OptInTerms()
 
 
 def opt_in_terms_of(text: str) -> OptInTerms:

@@ -21,7 +21,7 @@ from dra_scheduling.fit.plugins.node_affinity import NodeAffinityRule, NodeSelec
 from dra_scheduling.fit.plugins.taint_toleration import TaintToleration, is_tolerated, untolerated
 from dra_scheduling.fit.rules import BareNode, BarePod, first_refusal, prepare
 from dra_scheduling.jobs.opt_in import OptIn, asks_for_devices
-from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
+from dra_scheduling.jobs.opt_in_terms import DEFAULT_OPT_IN, OptInTerms
 from dra_scheduling.jobs.system_pods import SYSTEM_NAMESPACE, SYSTEM_PRIORITY
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
@@ -49,7 +49,7 @@ async def check_races(cluster: ExaminedCluster, installation: Installation) -> l
         return []
     settings = [one.settings for one in installation.of_role(Role.SCHEDULER)] or [installation.local]
     names = {name for one in settings for name in one.scheduler_name}
-    terms, has_policies = terms_in_force(cluster.live) or BY_LABEL_ONLY, await serves_mutating_policies(cluster)
+    terms, has_policies = terms_in_force(cluster.live) or DEFAULT_OPT_IN, await serves_mutating_policies(cluster)
     objects, is_early = cluster.objects(Node, Pod, Namespace), await awaits_scheduler(cluster, terms)
     return races_in(objects, names, terms, has_policies=has_policies, is_early=is_early)
 
@@ -57,7 +57,7 @@ async def check_races(cluster: ExaminedCluster, installation: Installation) -> l
 def races_in(
     objects: Iterable[object],
     names: Collection[str],
-    terms: OptInTerms = BY_LABEL_ONLY,
+    terms: OptInTerms = DEFAULT_OPT_IN,
     *,
     has_policies: bool = True,
     is_early: bool = False,

@@ -20,7 +20,7 @@ from dra_cli.terminal.output import some_of
 from dra_operator.api_resources import BIND_REQUESTS
 from dra_operator.settings import Role
 from dra_scheduling import __version__
-from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY
+from dra_scheduling.jobs.opt_in_terms import DEFAULT_OPT_IN
 from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DeviceUsage
 from dra_scheduling.model.crds.queues import Queue
 
@@ -96,6 +96,6 @@ async def _admission(cluster: ExaminedCluster, *, is_deployed: bool) -> Installe
     if not await serves_mutating_policies(cluster):
         return InstalledAdmission(validating, None, None)
     terms = terms_in_force(cluster.live)
-    ahead = terms or BY_LABEL_ONLY
+    ahead = terms or DEFAULT_OPT_IN
     # An operator outside the cluster takes no guests.
     return InstalledAdmission(validating, terms, replace(ahead, all_devices=True) if is_deployed else ahead)

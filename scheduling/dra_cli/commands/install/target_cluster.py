@@ -16,7 +16,7 @@ from dra_cli.sources.opt_in_policy import POLICIES, terms_in_force
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
-from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
+from dra_scheduling.jobs.opt_in_terms import DEFAULT_OPT_IN, OptInTerms
 from dra_scheduling.model.metadata.own_label import PROJECT
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -30,7 +30,7 @@ class TargetCluster(NamedTuple):
     owners: Mapping[str, str] = {}
     has_mutating_policies: bool = True
     warning: str = ""
-    opt_in: OptInTerms = BY_LABEL_ONLY
+    opt_in: OptInTerms = DEFAULT_OPT_IN
     release: HelmRelease | None = None
     """Which may adopt the CRDs and policies. Unasked, a mark could take them from a release of another name."""
     network_policy: str = ""
@@ -93,7 +93,7 @@ async def _examine(cluster: ExaminedCluster, definitions: Sequence[str], namespa
         listed = await cluster.items(f"/apis/networking.k8s.io/v1/namespaces/{namespace}/networkpolicies")
         guard = next((policy["metadata"]["name"] for policy in listed if _guards_operator(policy)), "")
     is_served = await serves_mutating_policies(cluster)
-    return TargetCluster(owners, is_served, opt_in=terms or BY_LABEL_ONLY, release=release, network_policy=guard)
+    return TargetCluster(owners, is_served, opt_in=terms or DEFAULT_OPT_IN, release=release, network_policy=guard)
 
 
 def _guards_operator(policy: Json) -> bool:

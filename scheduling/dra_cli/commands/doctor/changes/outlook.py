@@ -13,7 +13,7 @@ from dra_scheduling.cycle.scheduler_settings import scheduler_settings
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.jobs.opt_in import OptIn
-from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
+from dra_scheduling.jobs.opt_in_terms import DEFAULT_OPT_IN, OptInTerms
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.namespaces import Namespace
@@ -66,7 +66,7 @@ class Outlook:
     @property
     def tenant_label(self) -> str:
         """The label that makes a namespace a tenant."""
-        return (self.admission.terms or BY_LABEL_ONLY).tenant_label
+        return (self.admission.terms or DEFAULT_OPT_IN).tenant_label
 
     def next_pod(self, workload: LiveWorkload) -> Pod:
         """Return it as the mutating policy of this release leaves it."""
