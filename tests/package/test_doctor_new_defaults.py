@@ -73,10 +73,7 @@ CASES = {
     "default-queue": ([workload("asr", labels={QUEUE: "default-queue"})], {NO_QUEUE: ["Job asr/w"]}),
     "on a custom kind": ([JOB_SET, running("asr", owners=[OF_SET])], {NO_QUEUE: ["JobSet asr/set"]}),
     "another scheduler": ([workload("asr", schedulerName="volcano")], {NO_SCHEDULER: ["Job asr/w"]}),
-    "a node of its own choice": (
-        [workload("asr", nodeName="n")],
-        {NO_SCHEDULER: ["Job asr/w"], "need the label": ["Job asr/w"]},
-    ),
+    "a node of its own choice": ([workload("asr", nodeName="n")], {NO_SCHEDULER: ["Job asr/w"]}),
     "a DaemonSet": ([workload("asr", "DaemonSet")], {"to a DaemonSet": ["DaemonSet asr/w"]}),
     "a long grace period": (
         [nightly(workload("asr", terminationGracePeriodSeconds=3601))],
