@@ -3,7 +3,7 @@
 import subprocess
 import sys
 
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.eviction_causes import EvictionCause
 
 FIRST_SCRAPE = """
 import dra_operator.runtime, prometheus_client

@@ -7,7 +7,8 @@ from dra_operator.host import wall_time
 from dra_operator.logs import log
 from dra_operator.metrics import EVICTIONS, start_at_zero
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.model.eviction_events import AGAINST_BUDGET, EvictionCause
+from dra_scheduling.model.eviction_causes import EvictionCause
+from dra_scheduling.model.eviction_events import AGAINST_BUDGET
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import write_value

@@ -22,23 +22,25 @@ from dra_scheduling.model.crds.bindrequests import FAILED, PENDING, PREEMPT, Bin
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.events import KubernetesEvent
-from dra_scheduling.model.eviction_events import MEANINGS, victim_annotations
+from dra_scheduling.model.eviction_causes import BY_EVICTION_API, MEANINGS, EvictionCause
+from dra_scheduling.model.eviction_events import victim_annotations
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.wire import KubernetesObject
 
 MOST_KEPT = 5_000
-DRAINED = events.EvictionCause.QUEUE_DRAINED.value
+DRAINED = EvictionCause.QUEUE_DRAINED.value
 REASONS = {
     events.PREEMPTED: PREEMPT,
     events.STALE_EVICTED: STALE,
     events.UNREADY_EVICTED: NEVER_READY,
     events.FAULTY_EVICTED: DEVICE_FAULT,
-    events.COLLIDING_EVICTED: events.EvictionCause.COLLISION.value,
+    events.COLLIDING_EVICTED: EvictionCause.COLLISION.value,
     MOVED: MOVED,
     DRAINED: DRAINED,
 }
 """By the reason of an Event, that of the eviction unless the message names another."""
+CALLED_API = "The Eviction API was called, as for draining a node."
 BY_CONDITION, BY_PROMISE, BY_EVENT, BY_RECORD = range(4)
 """The sources, of which a later one knows more."""
 
@@ -260,7 +262,7 @@ def _of_conditions(pod: Pod, now: str) -> Iterator[Eviction]:
                 uid=pod.metadata.uid,
                 time=time_of(min(end - pod.grace_seconds, seconds_of(now))) if end else "",
                 reason=one.reason,
-                message=MEANINGS.get(one.reason, one.message),
+                message=CALLED_API if one.reason == BY_EVICTION_API else one.message,
                 source=BY_CONDITION,
                 **_places(victim_annotations(pod)),
             )

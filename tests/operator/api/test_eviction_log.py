@@ -19,7 +19,7 @@ from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.pods import Pod
 
 VICTIM, PREEMPTOR = pod("victim"), pod("p")

@@ -349,6 +349,7 @@ withinQuota:
 evictions:
   Preempt: A job of [higher priority](job-rules.md#who-can-be-a-victim), or a service within its quota, needed the room.
   Reclaim: Its queue had borrowed, and another [took back its share](queue-rules.md#reclaim).
+  MissingNodes: "[Nodes were missing](queue-rules.md#when-nodes-are-missing), and another queue's service needed its part of the rest."
   Consolidate: It fits elsewhere, and was [moved](job-rules.md#when-a-pod-is-moved) to make room.
   Overrun: It had run for longer than its queue's `maxRunTime`, or than the [estimate](../use/waiting.md#tell-the-scheduler-how-long-a-job-runs) by which it backfilled, and another job needed the room.
   Idle: Its GPUs had been idle for longer than its queue's [`maxIdleTime`](../use/idle-gpus.md), and another job needed the room.

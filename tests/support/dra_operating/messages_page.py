@@ -9,7 +9,8 @@ import yaml
 
 from dra_operator.roles.scheduler.writers.podgroups import EVENT_REASONS
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, OVERRUN, PREEMPT, RECLAIM
-from dra_scheduling.model.eviction_events import BY_EVICTION_API, PREEMPTED, EvictionCause
+from dra_scheduling.model.eviction_causes import BY_EVICTION_API, EvictionCause
+from dra_scheduling.model.eviction_events import PREEMPTED
 from dra_scheduling.queues.quota_waits import WAITING_WITHIN_QUOTA, QuotaWaitCause
 
 NOTES = {
@@ -61,7 +62,10 @@ def _quota_causes() -> Iterator[tuple[str, ...]]:
 
 
 def _evictions() -> Iterator[tuple[str, ...]]:
-    events = dict.fromkeys((PREEMPT, RECLAIM, CONSOLIDATE, OVERRUN, IDLE), PREEMPTED) | EVENT_REASONS
+    events = (
+        dict.fromkeys((PREEMPT, RECLAIM, CONSOLIDATE, OVERRUN, IDLE, EvictionCause.MISSING_NODES), PREEMPTED)
+        | EVENT_REASONS
+    )
     for one in (*EvictionCause, BY_EVICTION_API):
         has_event = one not in {EvictionCause.NODE_DRAINED, BY_EVICTION_API}
         yield code([one]), code([events.get(one, one)]) if has_event else "none", meanings()["evictions"][one]

@@ -24,7 +24,7 @@ from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.instancetypes import Failure, InstanceType, InstanceTypeStatus, ObservedRoom
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool, NodePoolStatus
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType

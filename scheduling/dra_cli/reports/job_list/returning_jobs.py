@@ -11,7 +11,7 @@ from dra_scheduling.cycle.evictions.past_evictions import FOLLOW_UPS
 from dra_scheduling.jobs.families.built_in import LONGEST_BACKOFF_SECONDS, backoff_without_pods
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.eviction_records import EvictedFor, EvictionRecord, EvictionRecordSpec, PastEviction
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.workloads import BatchJob
 

@@ -17,7 +17,7 @@ from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice

@@ -12,7 +12,7 @@ from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Pod

@@ -15,7 +15,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.device_faults import DeviceFault, GuardState
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice

@@ -37,7 +37,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import CONTROLLER, LONGEST_WAIT_SECONDS, MOVE, REPLACEMENT, Hold, hold_key
 from dra_scheduling.model.crds.kueue import KueueWorkload
 from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod
 from dra_scheduling.model.shards import NODE_ELSEWHERE

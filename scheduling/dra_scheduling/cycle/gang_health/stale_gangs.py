@@ -34,7 +34,7 @@ from dra_scheduling.jobs.members.membership import has_completed
 from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums, reached_minimums
 from dra_scheduling.jobs.staleness import Losses, grace_of, noted_since, stale_message
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.waiting import pending_members
 from dra_scheduling.victims.occupants import is_bystander

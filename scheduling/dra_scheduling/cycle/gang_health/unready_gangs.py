@@ -25,7 +25,7 @@ from dra_scheduling.jobs.ready_backoff import group_of_record
 from dra_scheduling.jobs.staleness import grace_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, GangReadiness
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.eviction_backoff import group_record_key
 

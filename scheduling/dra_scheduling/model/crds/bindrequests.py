@@ -10,6 +10,7 @@ from msgspec import field
 
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.claims import AllocationResult, DeviceRequest
+from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.ids import ObjectKey, shared_key
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, NodeAllocatableResourceClaimStatus
 
@@ -21,11 +22,11 @@ FAILED = "Failed"
 TERMS = "dra-scheduler.dev/terms"
 """`VERSION,VERSION,…/SCHEDULER`, on a BindRequest that is for no pod: it only announces that scheduler's terms."""
 
-PREEMPT = "Preempt"
-RECLAIM = "Reclaim"
-CONSOLIDATE = "Consolidate"
-OVERRUN = "Overrun"
-IDLE = "Idle"
+PREEMPT = EvictionCause.PREEMPT.value
+RECLAIM = EvictionCause.RECLAIM.value
+CONSOLIDATE = EvictionCause.CONSOLIDATE.value
+OVERRUN = EvictionCause.OVERRUN.value
+IDLE = EvictionCause.IDLE.value
 OVERRUNS = (OVERRUN, IDLE)
 """The reasons for which a job goes whatever its priority and quota."""
 

@@ -20,6 +20,7 @@ from dra_scheduling.model import eviction_events as events
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.bindrequests import FAILED, PREEMPT, BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictedPod, PastEviction
+from dra_scheduling.model.eviction_causes import BY_EVICTION_API, MEANINGS, EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod, PodCondition
@@ -87,7 +88,7 @@ class EvictedPods:
         self._promised[request.key] = tuple(one.uid for one in promise.victims)
         for one in promise.victims:
             reason = promise.reason_for(one)
-            message = (reason == PREEMPT and self._preemptions.get(one.uid)) or events.MEANINGS.get(reason, "")
+            message = (reason == PREEMPT and self._preemptions.get(one.uid)) or MEANINGS.get(reason, "")
             self._intents[one.uid] = _Intent(
                 reason, message, preemptor, float("inf"), one.may_be_deleted, kept_queue(request)
             )
@@ -118,7 +119,7 @@ class EvictedPods:
             return None
         # Binders of 0.31.0 delete without a condition.
         is_deleted = said is None or said.reason == events.AGAINST_BUDGET.reason
-        is_by_api = said is not None and said.reason == events.BY_EVICTION_API
+        is_by_api = said is not None and said.reason == BY_EVICTION_API
         if intent is not None and (is_by_api or (is_deleted and intent.may_delete)):
             reason, message = intent.reason, intent.message
         elif said is not None:
@@ -141,9 +142,9 @@ class EvictedPods:
         return PodEvicted(eviction, min(started_at(pod), time), is_guessed=intent is None)
 
     def _outside_cause(self, pod: Pod, said: PodCondition, *, is_fresh: bool) -> tuple[str, str]:
-        if said.reason != events.BY_EVICTION_API:
+        if said.reason != BY_EVICTION_API:
             return said.reason, said.message
-        name, drained = pod.spec.node_name, events.EvictionCause.NODE_DRAINED.value
+        name, drained = pod.spec.node_name, EvictionCause.NODE_DRAINED.value
         node = self._cache.get(Node, ObjectKey("", name))
         if node and (node.metadata.is_deleting or any(one.key in REMOVAL_TAINTS for one in node.spec.taints)):
             return drained, f"Node {name} was drained, in order to remove it."
