@@ -19,13 +19,16 @@ from dra_histories.checker.events import (
     QueueSet,
     Submitted,
 )
+from dra_histories.checker.rest import rest_begins
 from dra_histories.controllers.jobs import BatchJob
+from dra_histories.controllers.jobset import JobSet
 from dra_histories.controllers.pods import LonePod
-from dra_histories.manifests import DRIVER, RESOURCES, claim_spec, manifest
+from dra_histories.manifests import DRIVER, RESOURCES, claim_spec, manifest, queue_object
 from dra_histories.plans import Wish
 from dra_scheduling.basics.times import time_of
 from dra_soak.checker.eviction_rights import EvictionRights
 from dra_soak.checker.loose_ends import idle_jobs, loose_ends
+from dra_soak.checker.quiet import WATCHED_SECONDS, QuietJudge
 from dra_soak.checker.soak_checker import SoakChecker
 from dra_soak.checker.trouble import Trouble
 from dra_soak.checker.volumes import has_needed_attachment
@@ -192,6 +195,20 @@ def test_a_new_member_may_be_bound_alone_only_beside_the_earlier_minimum(*, is_d
     site.bind("g-1-1", "gpu-0")
 
     assert site.broken == broken
+
+
+@pytest.mark.parametrize("decided", [1, 2])
+def test_the_earlier_minimum_needs_no_member_that_is_created_later(decided: int) -> None:
+    site = Site()
+    gang = JobSet(site.world, Wish("g", "JobSet", size=2, is_staged=True))
+    gang.sync()
+    for name in ("g-work-0-0-0", "g-work-0-1-1")[:decided]:
+        site.world.note(Nominated(name, "node"))
+    gang.scale(4)
+    gang.sync()
+    site.bind("g-work-0-2-2", "gpu-0")
+
+    assert site.broken.partition(":")[0] == ("" if decided == 2 else "part")
 
 
 @pytest.mark.parametrize("is_carried_out", [True, False])
@@ -393,3 +410,32 @@ def test_a_victim_is_in_the_way_by_a_volume_only_at_the_attach_limit(limit, held
         stored.create(manifest("v1", "Pod", name, {"namespace": "default"}, spec=spec))
 
     assert has_needed_attachment(stored, "victim", "job") == is_needed
+
+
+@pytest.mark.parametrize(
+    ("queue", "seconds", "beside", "is_work"),
+    [
+        ("busy", 60, {}, False),
+        ("busy", 30, {}, True),
+        ("busy", 60, {"allocated": {"gpu": "1"}}, True),
+        ("idle", 60, {}, True),
+        ("idle", 3600, {}, False),
+    ],
+)
+def test_at_rest_a_queue_may_get_only_the_averages_of_its_users_and_only_when_due(queue, seconds, beside, is_work):
+    site = Site()
+    for one in (Submitted("job", "busy"), Created("job", "job", "job", 1), Bound("job", "node")):
+        site.world.note(one)
+
+    def store(time: int, **status: dict) -> None:
+        users = {"lastUpdateTime": time_of(EPOCH + time), "average": {"ann": {"gpu": time}}}
+        site.stored.put(queue_object(QueueSet(queue, 1, fair_by="user")) | {"status": {"users": users, **status}})
+
+    store(0)
+    judge = QuietJudge(site.world, 0, set())
+    site.loop.advance(rest_begins(site.world.history, 0, WATCHED_SECONDS) + 1)
+    store(seconds, **beside)
+    judge.answered("PUT", f"/apis/scheduling.run.ai/v2/queues/{queue}/status", b"")
+    site.loop.advance(WATCHED_SECONDS)
+
+    assert [invariant for invariant, _ in judge.faults()] == ["quiet"] * is_work

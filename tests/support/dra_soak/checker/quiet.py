@@ -2,8 +2,10 @@
 
 from collections import Counter
 from collections.abc import Iterator
+from datetime import datetime
 
 from dra_histories.checker.rest import SEARCHES, changed_at, rest_begins, work_faults
+from dra_histories.checker.rights import ROUNDING
 from dra_operator.metrics import OUTCOMES, STEP_SECONDS
 from dra_scheduling.model.pods import GPU_IDLE
 
@@ -13,6 +15,8 @@ PERIODIC = "/leases", "/deviceusages", "/dailyusages"
 TURNS = {"Unschedulable", "NotScheduled"}
 PROOF = GPU_IDLE.encode()
 """This condition of a pod lapses unless it is renewed."""
+USE_SECONDS, DECAY_SECONDS = 60.0, 3600.0
+"""So often a Queue with `fairSharing` gets the averages of its users: while its pods run, and after that."""
 
 
 class QuietJudge:
@@ -22,8 +26,9 @@ class QuietJudge:
         self._world, self._since, self._counted = world, since, _counted()
         self._moves = moves
         self._work: list[tuple[float, str]] = []
-        self._begin, self._is_turn = self._rest_begins(), False
+        self._begin, self._is_by_timer = self._rest_begins(), False
         world.stored.listen("Pod", self._pod_changed)
+        world.stored.listen("Queue", self._queue_changed)
 
     @property
     def is_over(self) -> bool:
@@ -31,8 +36,8 @@ class QuietJudge:
 
     def answered(self, method: str, path: str, body: bytes | None) -> None:
         """Take note of a replica's request. A write counts even if it changes nothing."""
-        if self._is_turn:
-            self._is_turn = False
+        if self._is_by_timer:
+            self._is_by_timer = False
         elif method != "GET" and "/evictionrecords/" in path:
             # Records and their marks expire. If that never ends, the cluster comes to no rest.
             self._since = self._world.now
@@ -49,7 +54,17 @@ class QuietJudge:
     def _pod_changed(self, old: dict | None, new: dict | None) -> None:
         """Pods that a queue's limit does not hold together take turns at asking autoscalers, by a timer."""
         conditions = (one for pod in (old, new) if pod for one in pod.get("status", {}).get("conditions", ()))
-        self._is_turn = {one.get("reason") for one in conditions if one["type"] == "PodScheduled"} == TURNS
+        self._is_by_timer = {one.get("reason") for one in conditions if one["type"] == "PodScheduled"} == TURNS
+
+    def _queue_changed(self, old: dict | None, new: dict | None) -> None:
+        """The averages of users move with time. Nothing else may change with them, and they may not come early."""
+        before, after = ({**(one or {}).get("status", {})} for one in (old, new))
+        past, users = before.pop("users", None), after.pop("users", None)
+        if past and users and before == after:
+            began, ended = (datetime.fromisoformat(one["lastUpdateTime"]) for one in (past, users))
+            queues = {one.gang.workload.queue for one in self._world.books.pods.values() if one.runs}
+            pause = USE_SECONDS if new["metadata"]["name"] in queues else DECAY_SECONDS
+            self._is_by_timer = (ended - began).total_seconds() + ROUNDING >= pause
 
     def _rest_begins(self) -> float:
         history = self._world.history

@@ -250,17 +250,20 @@ def _has_company(books: Books, bound: Member, failed: set[str], placed: set[str]
     if (pod := books.pods.get(made.pod)) is None:
         # A PodGroup can lag behind pods. Then a new pod is surplus, if the others have that minimum to this day.
         others = [one for one in gang.members if one.made.pod in decided_now]
-        return has(others, gang.needs.minimum) or _lacks_only_failed_binds(bound.gang, gang, failed)
+        return has(others, _due(gang, gang.needs.minimum, bound)) or _lacks_only_failed_binds(bound, gang, failed)
     names = decided_now | {one.made.pod for one in gang.members if _is_decided(one) and one.made.pod in placed}
     decided = [one for one in gang.members if one is pod or one.runs or one.made.pod in names]
-    return has(
-        decided, {part: n for part, n in gang.floor.items() if part == made.part or part not in gang.needs.later}
-    )
+    return has(decided, _due(gang, gang.floor, bound))
 
 
-def _lacks_only_failed_binds(gang: Gang, earlier: Gang, failed: set[str]) -> bool:
+def _due(gang: Gang, minimum: Mapping[str, int], bound: Member) -> dict[str, int]:
+    """Return the minimum without the other parts that are created only once the rest runs."""
+    return {part: count for part, count in minimum.items() if part == bound.made.part or part not in gang.needs.later}
+
+
+def _lacks_only_failed_binds(bound: Member, earlier: Gang, failed: set[str]) -> bool:
     """Whether the minimum was decided, and still seems so while BindRequests lag behind pods."""
-    decided = [one for one in earlier.members if _is_decided(one)]
+    gang, decided = bound.gang, [one for one in earlier.members if _is_decided(one)]
     names = failed & {one.made.pod for one in decided}
     seeming = [one for one in gang.members if _is_decided(one) or (not one.node and one.made.pod in names)]
-    return has(decided, earlier.floor) and has(seeming, gang.floor)
+    return has(decided, _due(earlier, earlier.floor, bound)) and has(seeming, _due(gang, gang.floor, bound))
