@@ -28,9 +28,9 @@ def shared_claim(workload: str, namespace: str) -> dict:
     return manifest(RESOURCES, "ResourceClaim", f"{workload}-link", {"namespace": namespace}, spec=spec)
 
 
-def instance_type(attach_limits: dict[str, int] | None = None) -> dict:
+def instance_type(attach_limits: dict[str, int] | None = None, name: str = "four-gpus", price: float = 4) -> dict:
     spec = {
-        "offerings": [{"zone": MACHINE_ZONE, "price": "4"}],
+        "offerings": [{"zone": MACHINE_ZONE, "price": f"{price:g}"}],
         "capacity": {"cpu": "64", "memory": "256Gi"},
         "devices": {
             "groups": [
@@ -39,19 +39,20 @@ def instance_type(attach_limits: dict[str, int] | None = None) -> dict:
         },
     }
     spec |= {"volumeAttachLimits": attach_limits} if attach_limits else {}
-    return manifest("dra-scheduler.dev/v1alpha1", "InstanceType", "four-gpus", spec=spec)
+    return manifest("dra-scheduler.dev/v1alpha1", "InstanceType", name, spec=spec)
 
 
-def node_pool(machines: int, edition: int = 0) -> dict:
-    """Return the NodePool. The machines of an earlier `edition` have drifted."""
+def node_pool(machines: int, edition: int = 0, *, expire_after: int = 0, grace: int = 0) -> dict:
+    """Return the NodePool. The machines of an earlier `edition` have drifted. Zero seconds stand for never."""
     template = {
         "metadata": {"labels": {RACK: f"r{MACHINE_RACK}", PRODUCT: MACHINE.model, "example.com/edition": str(edition)}},
         "spec": {
             "nodeClassRef": {"group": "dra-scheduler.dev", "kind": "InstanceType", "name": "default"},
             "requirements": [],
-            "expireAfter": "Never",
+            "expireAfter": f"{expire_after}s" if expire_after else "Never",
         },
     }
+    template["spec"] |= {"terminationGracePeriod": f"{grace}s"} if grace else {}
     disruption = {"consolidationPolicy": "WhenEmptyOrUnderutilized", "consolidateAfter": "30s"}
     spec = {"template": template, "limits": {"nodes": str(machines)}}
     spec["disruption"] = disruption | {"budgets": [{"nodes": "100%"}]}
