@@ -1,16 +1,23 @@
 """Whether an evicted pod comes back, and how much of its time is lost.
 
-The search for victims, moves for a waiting job and the consolidation of nodes all ask here. Each weighs the answer in
-its own way: by devices, or at the price of a node.
+A pod comes back if its controller replaces it, and its queue admits the replacement. The search for victims, moves for
+a waiting job, the removal of nodes and its previews all ask here. Each weighs the loss in its own way: by devices, or
+at the price of a node.
 """
 
 from collections.abc import Iterable, Sequence
 from enum import Enum
 from math import inf
 
+from msgspec.structs import replace
+
+from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.cluster.cluster import Cluster
+from dra_scheduling.cluster.statement import EVICTED_AT, EvictedAs, as_unplaced
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.run_times import last_end, work_since
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DEFAULT_GRACE_SECONDS, Pod
 
 RESTART_SECONDS = 1_800
@@ -27,8 +34,88 @@ class ReturnRisk(Enum):
     UNKNOWN = "not known to be recreated"
 
 
+_RISKS = {
+    ReturnRisk.NO_CONTROLLER: "has no controller, and would not be recreated",
+    ReturnRisk.LAST_RETRY: "could use up the last retry of its Job",
+    ReturnRisk.UNKNOWN: "is not known to be recreated",
+}
+REFUSED_BY_QUEUE = "would not be admitted by its queue again"
+
+
+def lost_pods(
+    cluster: Cluster, pods: Sequence[Pod], *, gone: Iterable[Pod] = (), waiting: Iterable[Pod] = ()
+) -> dict[ObjectKey, str]:
+    """Return those of the pods that might not come back if all leave, each with words that follow its name."""
+    found = {pod.key: _RISKS[risk] for pod in pods if (risk := return_risk(cluster.jobs, (pod,)))}
+    replaced = [pod for pod in pods if pod.key not in found]
+    return found | dict.fromkeys(queue_refusals(cluster, replaced, gone=gone, waiting=waiting), REFUSED_BY_QUEUE)
+
+
+def queue_refusals(
+    cluster: Cluster, pods: Sequence[Pod], *, gone: Iterable[Pod] = (), waiting: Iterable[Pod] = ()
+) -> dict[ObjectKey, Refusal]:
+    """Return why queues would refuse the replacements of these placed pods, which leave together and ask in this order.
+
+    The `gone` pods leave too, and do not ask. The `waiting` pods ask first, unless they are behind in line. A ceiling
+    that only some devices exceed refuses nobody here: whoever looks for the new place has to keep within it.
+    """
+    ours = [pod for pod in pods if cluster.jobs.is_ours(pod)] if cluster.queues else []
+    found = {pod.key: refusal for pod in ours if (refusal := cluster.blocked.checks.of_policy(as_unplaced(pod)))}
+    if not (asking := [pod for pod in ours if pod.key not in found and is_bounded_by_queue(cluster, pod)]):
+        return found
+    ahead, limits = _ahead_of(cluster, asking, waiting), cluster.limits
+    with cluster.statement() as statement, cluster.clock.starting_at(is_move=True):
+        for pod in (*gone, *ours):
+            if (known := cluster.pod(pod.key)) is not None and known.metadata.uid == pod.metadata.uid:
+                statement.evict(pod, EvictedAs.GONE)
+        # Pods without a ceiling use no quota, and share no limit with the others.
+        again = [statement.requeue(pod) for pod in asking]
+        for pod in ahead:
+            if not isinstance(limits.verdict(pod), Refusal):
+                limits.plan(pod, {})
+        for pod in again:
+            if isinstance(refusal := limits.verdict(pod), Refusal):
+                found[pod.key] = refusal
+            else:
+                limits.plan(pod, {})
+    return found
+
+
+def is_bounded_by_queue(cluster: Cluster, pod: Pod) -> bool:
+    """Whether the pod's queue may have no room for it, or for its replacement."""
+    if not (cluster.queues and cluster.jobs.is_ours(pod)):
+        return False
+    job = cluster.jobs.job_of(waiting := as_unplaced(pod))
+    return cluster.limits.has_ceiling(waiting, job) or cluster.queues.refusal(job.queue) is not None
+
+
+def waiting_under_ceilings(cluster: Cluster) -> list[Pod]:
+    """Return the pending pods that could take the quota or limit that an evicted pod frees, in their order."""
+    pending = filter(cluster.is_pending, cluster.placements.unbound.values()) if cluster.queues else ()
+    return sorted(filter(cluster.limits.has_ceiling, pending), key=cluster.jobs.rank_in_line)
+
+
+def _ahead_of(cluster: Cluster, pods: Sequence[Pod], waiting: Iterable[Pod]) -> list[Pod]:
+    """Return the waiting pods that may get their turn before a replacement, and share a queue or ancestor with it.
+
+    A replica that takes the turn of an equal one is no loss.
+    """
+    jobs, tree = cluster.jobs, cluster.queues
+    created = (replace(pod, metadata=replace(pod.metadata, creation_timestamp=EVICTED_AT)) for pod in pods)
+    last = max(map(jobs.rank_in_line, created))
+    leaves = {jobs.job_of(pod).queue for pod in pods}
+    shared = {queue for leaf in leaves for queue in tree.path(leaf)}
+    services = {pod.metadata.controller for pod in pods if jobs.is_stateless(pod)} - {None}
+
+    def is_ahead(pod: Pod) -> bool:
+        queue = jobs.job_of(pod).queue
+        return jobs.rank_in_line(pod) < last if leaves == {queue} else not shared.isdisjoint(tree.path(queue))
+
+    return [pod for pod in waiting if pod.metadata.controller not in services and is_ahead(pod)]
+
+
 def return_risk(jobs: JobIndex, pods: Sequence[Pod]) -> ReturnRisk | None:
-    """Return why these pods might not come back, or at a cost to their workload; None if they surely do."""
+    """Return why these pods might not be replaced, or at a cost to their workload; None if they surely are."""
     if any(pod.metadata.controller is None for pod in pods):
         return ReturnRisk.NO_CONTROLLER
     if all(map(jobs.keeps_a_retry, pods)) and not any(map(jobs.is_vital, pods)):

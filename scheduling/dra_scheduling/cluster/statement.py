@@ -201,6 +201,12 @@ class Statement:
         self._put_pod(successor, None)
         return successor
 
+    def requeue(self, pod: Pod) -> Pod:
+        """Let a pod that is gone wait again under its own UID, so that its queue is asked as for its replacement."""
+        waiting = as_unplaced(pod)
+        self._put_pod(waiting, None)
+        return waiting
+
     def close(self, node: str) -> None:
         """Let the node be gone for pods that look for one; those that are on it stay unless they are evicted.
 
@@ -399,6 +405,11 @@ class Statement:
             return
         self._journal.note(lambda: self._claims.apply(before))
         self._claims.apply(replace(before, status=replace(before.status, reserved_for=users, allocation=allocation)))
+
+
+def as_unplaced(pod: Pod) -> Pod:
+    """Return the pod without its node. It has its whole run time ahead, which decides if it passes a reservation."""
+    return replace(pod, spec=replace(pod.spec, node_name=""), status=replace(pod.status, start_time=""))
 
 
 def successor_of(pod: Pod) -> Pod:

@@ -1,26 +1,26 @@
 """Weighs what the consolidation of nodes saves against the work that their pods lose.
 
-A node would cost its price until its last pod is known to end, and is counted for a day at most. Its removal loses the
-longest time that one of its pods loses, at the price of the whole node. At the price of that pod's share, a large node
-would be worth the restart of a small job that has run for a week.
+A node would cost its price until its last pod is known to end, and is counted for a day at most. A job whose end is
+unknown may end at any moment, and the node could then go without its loss. So with such a job it counts for an hour.
+
+The removal loses the longest time that one of the pods loses, at the price of the whole node. At the price of that
+pod's share, a large node would be worth the restart of a small job that has run for a week.
 """
 
 from collections.abc import Iterable, Sequence
+from math import inf
 from typing import NamedTuple
 
-from dra_scheduling.cluster.restarts import ReturnRisk, loses_work_since, return_risk, seconds_left, seconds_lost
+from dra_scheduling.cluster.restarts import loses_work_since, seconds_left, seconds_lost
+from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.pods import Pod
 
 HOUR = 3_600.0
 LONGEST_SAVING_SECONDS = 24 * HOUR
+UNKNOWN_SAVING_SECONDS = HOUR
 LEAST_PRICE = 1e-6
 """Stands for a price that is unknown or 0: such a node is still worth removing."""
-_RISKS = {
-    ReturnRisk.NO_CONTROLLER: "has no controller, and would not be recreated",
-    ReturnRisk.LAST_RETRY: "could use up the last retry of its Job",
-    ReturnRisk.UNKNOWN: "is not known to be recreated",
-}
 
 
 class Saving(NamedTuple):
@@ -57,7 +57,7 @@ def saving_of(jobs: JobIndex, moved: Sequence[Pod], price: float | None, now: fl
     if not moved:
         return Saving()
     seconds, loser = max((seconds_lost(pod, loses_work_since(jobs, pod), now), pod.key) for pod in moved)
-    hours, price = min(seconds_left(jobs, moved, now), LONGEST_SAVING_SECONDS) / HOUR, price or LEAST_PRICE
+    hours, price = _seconds_saved(jobs, moved, now) / HOUR, price or LEAST_PRICE
     lost = price * seconds / HOUR
     return Saving(price * hours - lost, hours, lost, str(loser))
 
@@ -71,6 +71,8 @@ def together(savings: Iterable[Saving]) -> Saving:
     return found
 
 
-def lost_pod(jobs: JobIndex, moved: Iterable[Pod]) -> str:
-    """Return in words which of these pods might not come back after its eviction; empty if all do."""
-    return next((f"pod {pod.key} {_RISKS[risk]}" for pod in moved if (risk := return_risk(jobs, (pod,)))), "")
+def _seconds_saved(jobs: JobIndex, moved: Sequence[Pod], now: float) -> float:
+    ending = [pod for pod in moved if jobs.lifetime(pod) is not Lifetime.SERVICE]
+    if ending and seconds_left(jobs, ending, now) == inf:
+        return UNKNOWN_SAVING_SECONDS
+    return min(seconds_left(jobs, moved, now), LONGEST_SAVING_SECONDS)

@@ -3,8 +3,9 @@
 The answer is a plan like any other, with the pods' claims planned anew where nobody else uses them. It is made in a
 statement that evicts the pods and closes the nodes, and is undone with it.
 
-Every pod needs a place, whoever schedules it. Required affinity and spread of the moved pods hold; preferences, and the
-affinity of pods that stay, keep no node. No replacement is planned in a NodePool of Karpenter.
+Every pod needs a place, whoever schedules it, and ours need room in their queues. Required affinity and spread of the
+moved pods hold; preferences, and the affinity of pods that stay, keep no node. No replacement is planned in a NodePool
+of Karpenter.
 """
 
 from collections.abc import Iterable, Iterator
@@ -15,6 +16,7 @@ import msgspec
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import Refusal, fold
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.restarts import REFUSED_BY_QUEUE
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.disruption.prices import price_of
 from dra_scheduling.disruption.view import DisruptionView
@@ -48,10 +50,11 @@ class Move(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Stuck(msgspec.Struct, frozen=True):
-    """A pod that no place takes, and why."""
+    """A pod that no place takes, and why. `by_queue` says that its queue would refuse it on any node."""
 
     pod: Pod
     message: str
+    by_queue: bool = False
 
 
 class WhatIf(msgspec.Struct, frozen=True, kw_only=True):
@@ -118,21 +121,22 @@ class SchedulingSimulation:
         cluster = view.cluster
         self.nodes = tuple(sorted(name for name in set(nodes) if name in cluster.nodes))
         # Pods of nodes that go in any case want their places, too.
-        leaving = view.situation.closed.difference(self.nodes)
-        others = [pod for name in sorted(leaving) for pod in view.moving_from(name)]
+        others = view.moving_besides(self.nodes)
         own = [pod for name in self.nodes for pod in view.moving_from(name)]
         moved = [*others, *own]
         self._pods = {pod.metadata.uid: pod for pod in own}
+        refused = view.refused_by_queues(self.nodes)
         situation = view.take_away(statement, frozenset(self.nodes), moved)
         existing = {pod.metadata.uid: "" for pod in moved}
         plan_options = PlanOptions(now=options.now, budget=options.budget, existing=existing)
         limits = view.limits.without(frozenset(self.nodes))
-        self._stuck: list[Stuck] = []
+        self._stuck = [Stuck(pod, refused[pod.key].message, by_queue=True) for pod in own if pod.key in refused]
         self.moves: list[Move] = []
         self.relied_on: set[str] = set()
         self._planner = Planner(cluster, plan_options, situation, limits)
         nominated = self._nominated_elsewhere()
-        asked = [*self._asked(pod for pod in others if pod.metadata.uid not in nominated), *self._asked(own)]
+        asked = self._asked(pod for pod in others if pod.metadata.uid not in nominated)
+        asked += self._asked(pod for pod in own if pod.key not in refused)
         for one, verdict in self._planner.place_all(asked).items():
             if isinstance(verdict, Nomination):
                 self._note_move(one, verdict)
@@ -164,7 +168,9 @@ class SchedulingSimulation:
     def obstacle(self) -> str:
         """What keeps a pod from having such a place, empty if nothing does."""
         for one in self._stuck:
-            return f"pod {one.pod.key} fits on no other node: {one.message}"
+            # The queue's figures would change with each search, and each new text is another Event.
+            why = REFUSED_BY_QUEUE if one.by_queue else f"fits on no other node: {one.message}"
+            return f"pod {one.pod.key} {why}"
         made = {host.spec.name for host in self._planner.opened}
         for move in self.moves:
             if move.node_claim and move.node_claim not in made:

@@ -14,6 +14,7 @@ from dra_scheduling.basics.requirements import on_new_nodes
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.job_terms import waiting_terms
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
+from dra_scheduling.cluster.statement import as_unplaced
 from dra_scheduling.devices.ledger import special_holder
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.special_claim import SpecialClaim
@@ -178,12 +179,10 @@ def _with_allocation(item: PodClaim) -> ResourceClaim:
 def ask(cluster: Cluster, pod: Pod, replanning: Replanning = NOBODY_GOES) -> PendingPod | Refusal:
     """Return what the pod asks for, or what it waits for whatever nodes there are.
 
-    A pod that has a node is asked as it will be without one. Claims that are planned anew have no devices.
+    A pod that has a node, or leaves one, is asked as it will be without. Claims that are planned anew have no devices.
     """
-    if pod.spec.node_name:
-        # Its replacement has the whole run time ahead, which decides whether it passes a reservation.
-        unplaced = replace(pod, spec=replace(pod.spec, node_name=""), status=replace(pod.status, start_time=""))
-        return _asked(cluster, unplaced, _anew(cluster, pod, replanning))
+    if pod.spec.node_name or pod.metadata.uid in replanning.deleting:
+        return _asked(cluster, as_unplaced(pod), _anew(cluster, pod, replanning))
     if cluster.rejections.is_suspect(pod):
         return Refusal(reason="NodeRejectsPods", message=SUSPECT, wake=ClusterEvent.NODE)
     resolved = usable_claims(cluster, pod)

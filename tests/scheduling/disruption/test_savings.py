@@ -73,7 +73,7 @@ def needless(**pod):
 )
 @pytest.mark.parametrize("scheduler", ["dra-scheduler", "default-scheduler"])
 def test_a_pod_that_may_not_come_back_keeps_its_node(fleet_of, owners, retries, why, scheduler):
-    fleet = fleet_of(owners=owners, spec={"schedulerName": scheduler})
+    fleet = fleet_of(owners=owners, left=24, spec={"schedulerName": scheduler})
     fleet.show(batch_job(retries))
 
     decision, told = decided(fleet)
@@ -102,6 +102,27 @@ def test_the_lost_work_must_cost_less_than_the_removal_saves(fleet_of, pod, goes
     decision, told = decided(fleet_of(**pod))
 
     assert (decision is not None, told.get("a")) == (goes, None if goes else TOO_DEAR.format("p"))
+
+
+@pytest.mark.parametrize("beside_a_service", [False, True])
+@pytest.mark.parametrize(
+    ("pod", "goes"),
+    [
+        ({"hours": 0.4}, True),
+        ({"hours": 0.6}, False),
+        ({"hours": 18, "left": 20}, True),
+        ({"hours": 18, "notes": {"dra-scheduler.dev/last-checkpoint": NOW}}, True),
+    ],
+)
+def test_the_saving_counts_for_an_hour_if_the_end_of_a_job_is_unknown(pod, goes, beside_a_service):
+    fleet = needless(owners=(JOB,), **pod)
+    fleet.show(batch_job(6))
+    if beside_a_service:
+        fleet.pod("worker", "a", born=NOW, notes={"dra-scheduler.dev/last-checkpoint": NOW})
+
+    later = WhatIfOptions(now=time_of(seconds_of(NOW) + 60))
+
+    assert (next_decision(DisruptionView(fleet.cluster), later) is not None) == goes
 
 
 @pytest.mark.parametrize("scheduler", ["dra-scheduler", "default-scheduler"])
@@ -201,7 +222,7 @@ def test_drift_asks_neither(pod):
     [(5, 6, ""), (15, 6, TOO_DEAR.format("p")), (5, 1, "pod default/p could use up the last retry of its Job")],
 )
 def test_the_last_check_asks_again_once_the_replacement_is_ready(minutes, retries, why):
-    api = Api(oversized(hours=10, owners=(JOB,)))
+    api = Api(oversized(hours=10, left=48, owners=(JOB,)))
     api.fleet.show(batch_job(6))
     api.take(api.begin())
     api.settle()

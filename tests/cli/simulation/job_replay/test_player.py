@@ -199,7 +199,7 @@ def test_a_job_returns_on_a_new_node_when_its_own_expires(replay):
 def test_an_underutilized_node_is_replaced_by_a_cheaper_one(replay):
     cluster = [gpu_class(), machine("large", 8, 36), machine("small", 1, 6), node_pool("WhenEmptyOrUnderutilized")]
 
-    run = replay(table("short,0,600,7", "long,0,36000,1"), cluster)
+    run = replay(table("short,0,600,7,1h", "long,0,36000,1,11h", more="time_limit"), cluster)
 
     assert [one["job"] for one in run["evictions"]] == [1]
     assert (run["timeline"][-1]["present"], run["finished"]) == (1, 2)

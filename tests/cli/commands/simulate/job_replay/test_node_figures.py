@@ -28,7 +28,8 @@ def replayed(tmp_path, budget, *flags):
         "disruption": {"consolidateAfter": "1m", "budgets": [{"nodes": budget}]},
     }
     pool = {"apiVersion": "karpenter.sh/v1", "kind": "NodePool", "metadata": {"name": "gpus"}, "spec": spec}
-    (table := tmp_path / "jobs.csv").write_text("submit,duration,gpus\n0h,5h,1\n1h,4h,1\n2h,3h,1\n")
+    rows = "submit,duration,gpus,time_limit\n0h,5h,1,48h\n1h,4h,1,48h\n2h,3h,1,48h\n"
+    (table := tmp_path / "jobs.csv").write_text(rows)
     objects = [instance_type("small", 1, "2"), instance_type("large", 4, "5"), pool]
     return dra("simulate", "-", "--jobs", str(table), "-o", "json", *flags, text=as_list(objects))
 
