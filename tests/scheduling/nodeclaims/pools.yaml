@@ -69,10 +69,10 @@
       - {nodes: "0", schedule: "x * * * *", duration: 1 h}
   faults:
     - ["spec.disruption.budgets[0].schedule", expected five fields]
-    - ["spec.disruption.budgets[1].schedule", "'25' is no hour"]
+    - ["spec.disruption.budgets[1].schedule", bad hour]
     - ["spec.disruption.budgets[2].schedule", a name such as @daily]
     - ["spec.disruption.budgets[3].duration", "'1 h' is no duration"]
-    - ["spec.disruption.budgets[3].schedule", "'x' is no minute"]
+    - ["spec.disruption.budgets[3].schedule", bad minute]
 - name: the budget could not read the schedules
   disruption:
     budgets:
@@ -81,9 +81,9 @@
       - {nodes: "0", schedule: "0 0 * mon *", duration: 1h}
       - {nodes: "0", schedule: "0 0 ? * MON-fri/2", duration: 1h}
   faults:
-    - ["spec.disruption.budgets[0].schedule", "'5-1' is no day of week"]
-    - ["spec.disruption.budgets[1].schedule", "'*/0' is no minute"]
-    - ["spec.disruption.budgets[2].schedule", "'mon' is no month"]
+    - ["spec.disruption.budgets[0].schedule", bad day-of-week]
+    - ["spec.disruption.budgets[1].schedule", bad minute]
+    - ["spec.disruption.budgets[2].schedule", bad month]
 - name: a limit is below zero
   limits: {cpu: -1}
   faults: [['spec.limits["cpu"]', -1 is below zero]]
