@@ -54,5 +54,7 @@ def test_an_interrupted_demo_leaves_nothing_behind() -> None:
         output += demo.stdout.read()
 
     assert demo.returncode == 130, output
-    assert ("dra-scheduler-opt-in" in output) == is_at_least("1.36")
+    mutating = ["guests", "opt-in"] if is_at_least("1.36") else []
+    policies = sorted(["fractions", "jobs", "queues", "tenant-deletions", "tenant-neighbours", "tenants", *mutating])
+    assert f"admission policies: {', '.join(f'dra-scheduler-{name}' for name in policies)}\n" in output
     assert not folder_in(output).exists()

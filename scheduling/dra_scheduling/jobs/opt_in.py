@@ -129,10 +129,7 @@ def asks_for_devices(pod: Pod, terms: OptInTerms) -> bool:
 
 def _names_devices(pod: Pod, terms: OptInTerms) -> bool:
     """Whether the policy takes it for a pod with devices. It also counts a limit beside a request of 0."""
-    limits = (one.resources.limits for one in (*pod.spec.init_containers, *pod.spec.containers))
-    return asks_for_devices(pod, terms) or any(
-        amount.nano and is_device_name(name, terms.resources) for some in limits for name, amount in some.items()
-    )
+    return asks_for_devices(pod, terms) or any(is_device_name(name, terms.resources) for name in _resource_names(pod))
 
 
 def _resource_names(pod: Pod) -> Iterator[str]:

@@ -9,9 +9,13 @@ from dra_cli.manifests.shipped_files import FRACTIONS
 from dra_cli.sources.opt_in_policy import DEFAULT_OPTIONS, GUESTS_POLICY, OPT_IN_POLICY, compact_json, set_variables
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
+from dra_operator.settings import Settings
 from dra_scheduling.jobs.opt_in_terms import OptInTerms, opt_in_terms_of
 from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME
+from dra_scheduling.queues.queue_access import ALL_QUEUES
 
+SCHEDULER = "dra-scheduler"
+"""The name of the scheduler's Deployment, and the beginning of that of each shard."""
 FRACTIONS_POLICY = "dra-scheduler-fractions"
 """The name of both admission policies for fractions of GPUs, and of their bindings."""
 TENANTS_POLICIES = ("dra-scheduler-tenants", "dra-scheduler-tenant-deletions", "dra-scheduler-tenant-neighbours")
@@ -54,8 +58,7 @@ def with_admission(objects: Sequence[Json], arguments: argparse.Namespace, targe
 
 def _options(arguments: argparse.Namespace, *, mutates: bool) -> Json:
     """Return the options that differ from `DEFAULT_OPTIONS`, by the names that they have in DRA_OPT_IN."""
-    settings, options = dict(arguments.settings), dict(arguments.policy_options)
-    names = settings.get("DRA_SCHEDULER_NAME", "").replace(" ", "").split(",")
+    options, names = dict(arguments.policy_options), Settings.from_environment(dict(arguments.settings)).scheduler_name
     if arguments.all_devices is None and mutates and not (arguments.no_operator or KUBE_SCHEDULER_NAME in names):
         options["allDevices"] = True
     if arguments.tenants is False:
@@ -66,7 +69,7 @@ def _options(arguments: argparse.Namespace, *, mutates: bool) -> Json:
 
 
 def _is_scheduler(value: Json) -> bool:
-    return bool(value["kind"] == "Deployment" and value["metadata"]["name"].startswith("dra-scheduler"))
+    return bool(value["kind"] == "Deployment" and value["metadata"]["name"].startswith(SCHEDULER))
 
 
 def _set_settings(deployment: Json, arguments: argparse.Namespace, options: Json) -> None:
@@ -76,7 +79,7 @@ def _set_settings(deployment: Json, arguments: argparse.Namespace, options: Json
     if not options:
         del values["DRA_OPT_IN"]
     if arguments.tenants is False:
-        values["DRA_SHARED_QUEUES"] = "*"
+        values["DRA_SHARED_QUEUES"] = ALL_QUEUES
     container["env"] = [{"name": name, "value": value} for name, value in (values | dict(arguments.settings)).items()]
 
 

@@ -21,6 +21,7 @@ from dra_scheduling.model.metadata.own_label import PROJECT
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 MUTATING_POLICY = "MutatingAdmissionPolicy"
+COMPONENT = "app.kubernetes.io/component"
 NETWORK_POLICY = "dra-scheduler-metrics"
 
 
@@ -99,5 +100,5 @@ async def _examine(cluster: ExaminedCluster, definitions: Sequence[str], namespa
 def _guards_operator(policy: Json) -> bool:
     """Whether somebody else's NetworkPolicy may select pods of the operator. The chart asks the same."""
     labels = policy["spec"].get("podSelector", {}).get("matchLabels", {})
-    selects = all(value == PROJECT or key == "app.kubernetes.io/component" for key, value in labels.items())
+    selects = all(value == PROJECT or key == COMPONENT for key, value in labels.items())
     return selects and "Ingress" in policy["spec"]["policyTypes"] and policy["metadata"]["name"] != NETWORK_POLICY

@@ -10,7 +10,6 @@ from msgspec.structs import replace
 
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.podgroups import PREEMPTIBILITIES
-from dra_scheduling.model.metadata.kept_queue import Annotated
 from dra_scheduling.model.pods import Pod
 
 GRANT = "dra-scheduler.dev/granted"
@@ -48,7 +47,7 @@ def grant_text(value: Pod | BindRequest) -> str:
     return value.metadata.annotations.get(GRANT, "")
 
 
-def with_grant(value: Annotated, text: str) -> Annotated:
+def with_grant[Annotated: (Pod, BindRequest)](value: Annotated, text: str) -> Annotated:
     """Return the object with this text; for an empty one, without the annotation."""
     if text == grant_text(value):
         return value

@@ -6,14 +6,13 @@ It reads `48h`, or for a later member of a running gang `48h since 2026-03-01T14
 from msgspec.structs import replace
 
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.metadata.kept_queue import Annotated
 from dra_scheduling.model.pods import Pod
 
 RUN_LIMIT = "dra-scheduler.dev/max-run-time"
 SINCE = " since "
 
 
-def with_run_limit(value: Annotated, limit: str) -> Annotated:
+def with_run_limit[Annotated: (Pod, BindRequest)](value: Annotated, limit: str) -> Annotated:
     """Return the object with this limit; for an empty one, without the annotation."""
     if limit == run_limit(value):
         return value
