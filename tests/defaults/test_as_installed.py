@@ -21,7 +21,7 @@ from dra_controlplane.waiting import wait_until
 from dra_defaults.site import new_site
 from dra_defaults.story import played_on
 from dra_defaults.teams import why_waiting
-from dra_defaults.workloads import GPU, KUBE, OURS, QUEUE, annotated, deployment, job, labelled, pod
+from dra_defaults.workloads import GPU, GRACE_SECONDS, KUBE, OURS, QUEUE, annotated, deployment, job, labelled, pod
 
 pytestmark = pytest.mark.controlplane
 
@@ -29,7 +29,7 @@ HAS_MUTATION = is_at_least("1.36")
 with_mutation = pytest.mark.since("1.36", "MutatingAdmissionPolicy")
 without_mutation = pytest.mark.skipif(HAS_MUTATION, reason="only for Kubernetes before 1.36")
 
-JOBS = "batch/v1/jobs"
+JOBS, HOLD_SETS = "batch/v1/jobs", "dra-scheduler.dev/v1alpha1/holdsets"
 NOT_THAT_QUEUE = "this namespace may not use that queue"
 RACES, WIDEST_GAP_SECONDS = 40, 0.06
 GPUS_FOR_AN_HOUR_A_SECOND = 3_600
@@ -326,6 +326,24 @@ def test_in_a_reclaim_neither_team_can_read_the_others_names(story):
     speech.until("speech-secret", running=1)
     speech.told("Scheduled")
     assert leaks() == ({}, {})
+
+
+def test_a_force_deleted_pods_gpu_is_held_for_its_grace_period(story):
+    vision = story.team("vision", quota=1)
+    story.driver_node("gpu.nvidia.com", GPU, [manifests.device("gpu-0", type="gpu")])
+    vision.start(pod("first", 1))
+    vision.create(pod("second", 1))
+    deleted_at = time.time()
+
+    vision.api.request("DELETE", path_of(PODS, "first", namespace=vision.namespace), {"gracePeriodSeconds": 0})
+
+    vision.await_reason("second", "are blocked after a forced deletion")
+
+    def stored_ends():
+        holds = (hold for one in story.site.api.items(HOLD_SETS) for hold in one["spec"].get("holds", ()))
+        return [hold["until"] for hold in holds if hold["kind"] == "cooldown"]
+
+    assert min(wait_until(stored_ends, "the hold to be stored")) >= deleted_at + GRACE_SECONDS
 
 
 # An outage, and a reinstallation

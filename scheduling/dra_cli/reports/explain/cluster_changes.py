@@ -18,6 +18,7 @@ from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, Ceiling
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.attempts.stalled_rollouts import stalled_rollout
+from dra_scheduling.cycle.holds.forced_deletions import cooldowns_to_await
 from dra_scheduling.cycle.pending.sort_keys import JobPositions
 from dra_scheduling.cycle.status.queue_views import excess_text
 from dra_scheduling.cycle.status.waiting_jobs import lacks_queue
@@ -29,7 +30,7 @@ from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, absent_t
 from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.crds.holds import COOLDOWN, Hold
 from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources
 from dra_scheduling.model.metadata.gpu_idle import unmeasured_because
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
@@ -258,7 +259,8 @@ def awaited_cooldowns(trial: JobTrial, *, has_victims: bool) -> list[Hold]:
     """
     cluster = trial.cluster
     is_repair = has_victims and JobPositions(cluster).sort_key(trial.lead, 0.0).is_repair
-    cooling = sorted(cluster.holds.awaited(is_repair=is_repair), key=lambda one: (one.until or math.inf, one.key))
+    ending = cooldowns_to_await(cluster, is_repair=is_repair) if has_victims else cluster.holds.of_kind(COOLDOWN)
+    cooling = sorted(ending, key=lambda one: (one.until or math.inf, one.key))
     if not cooling or not trial.fits(TrialChange(holds=cooling)):
         return []
     last = bisect_left(range(len(cooling) - 1), 1, key=lambda end: trial.fits(TrialChange(holds=cooling[: end + 1])))

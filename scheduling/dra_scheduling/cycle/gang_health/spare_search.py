@@ -21,6 +21,7 @@ from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.allocate import NewBudget
 from dra_scheduling.cycle.evictions.preempt import Preemption
+from dra_scheduling.cycle.holds.forced_deletions import cooldowns_to_await
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.gangs.lost_places import awaits_stuck_member, former_of, is_alive, is_doomed, standing_in
 from dra_scheduling.jobs.job import Job
@@ -170,7 +171,7 @@ class SpareSearch:
     ) -> Victims | None:
         """Return the victims, unless the end of an abandoned bind will free enough room."""
         cluster, preemption = self._cluster, self.preemption
-        if (ending := cluster.holds.awaited(is_repair=True)) and trial.among_free(budget, ending)[0]:
+        if (ending := cooldowns_to_await(cluster, is_repair=True)) and trial.among_free(budget, ending)[0]:
             return None
         with trial.members_leaving():
             refused = trial.refusals_beside_members(budget) or refused

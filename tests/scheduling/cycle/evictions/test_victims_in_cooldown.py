@@ -13,8 +13,8 @@ HIGH = {"pods": {"h": {"gpus": 1, "priority": 9}}}
 restarts = pytest.mark.parametrize("restarts", [False, True])
 
 
-def full_node():
-    pods = {name: {"gpus": 1, "runs": "a", "status": RUNS} for name in "kl"}
+def full_node(grace=30):
+    pods = {name: {"gpus": 1, "runs": "a", "status": RUNS, "grace": grace} for name in "kl"}
     return VictimWorld(objects_of({"nodes": {"a": {"gpus": 2}}, "pods": pods}), SchedulerSettings(cooldown_seconds=30))
 
 
@@ -40,6 +40,19 @@ def test_nobody_is_evicted_for_a_job_that_fits_after_a_cool_down(restarts):
     world.run(30)
 
     assert (world.placed, world.victims) == ({"h": "a"}, [])
+
+
+@restarts
+@pytest.mark.parametrize(("grace", "victims"), [(600, []), (7_200, ["l"])])
+def test_a_job_waits_for_minutes_of_a_grace_period_but_not_for_hours(restarts, grace, victims):
+    world = full_node(grace)
+    world.run()
+    delete_by_force(world, "k", restarts)
+    world.put(*objects(HIGH))
+
+    world.run(20)
+
+    assert (world.placed, world.victims) == ({}, victims)
 
 
 @restarts

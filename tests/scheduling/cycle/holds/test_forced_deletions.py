@@ -128,6 +128,39 @@ def test_a_node_is_planned_only_for_pods_beyond_the_devices_in_cooldown() -> Non
     assert (len(decisions.node_claims), decisions.assignments) == (1, ())
 
 
+def with_grace(events, seconds):
+    def changed(one):
+        is_pod = isinstance(one, Pod)
+        return replace(one, spec=replace(one.spec, termination_grace_period_seconds=seconds)) if is_pod else one
+
+    return (ObjectChanged(changed(RUNNING)), *(replace(event, value=changed(event.value)) for event in events))
+
+
+@pytest.mark.parametrize("case", FORCED)
+@pytest.mark.parametrize(("grace", "held"), [(0, SECONDS), (240, 240), (2**62, 86_400)])
+def test_the_device_is_held_for_a_grace_period_that_is_longer_than_the_cooldown(case, grace, held):
+    world = after(with_grace(FORCED[case], grace))
+
+    assert "are blocked" in said(world.decide())
+    world.now += held - 1
+    assert not world.decide().assignments
+    world.now += 1
+    assert names(world.decide(), Assignment) == ["new"]
+
+
+@pytest.mark.parametrize("case", ORDINARY)
+def test_a_long_grace_period_holds_nothing_after_an_ordinary_end(case):
+    assert names(after(with_grace(ORDINARY[case], 240)).decide(), Assignment) == ["new"]
+
+
+@pytest.mark.parametrize(("grace", "launched"), [(1_200, 0), (7_200, 1)])
+def test_a_new_node_is_launched_rather_than_wait_for_hours(grace, launched):
+    world = after(with_grace(FORCED["pod first"], grace))
+    world.put(node_pool(), instance_type(gpus=1))
+
+    assert len(world.rest().node_claims) == launched
+
+
 def test_a_snapshot_keeps_the_cooldown() -> None:
     world = after(FORCED["pod first"])
 

@@ -18,6 +18,7 @@ class Vanished:
     pod: Member
     started_at: float
     gone_at: float
+    until: float
     is_stored: bool = False
     """Whether a HoldSet has had its cool-down."""
 
@@ -37,7 +38,8 @@ class CooldownJudge:
             self._started_at.setdefault(meta["uid"], now)
         elif new is None and _runs(old) and pod.devices:
             self._counts["cool-downs"] += 1
-            self._vanished[meta["uid"]] = Vanished(pod, self._started_at[meta["uid"]], now)
+            seconds = self._seconds and max(self._seconds, old["spec"]["terminationGracePeriodSeconds"])
+            self._vanished[meta["uid"]] = Vanished(pod, self._started_at[meta["uid"]], now, now + seconds)
         if is_binding(old, new) and not pod.gang.workload.is_rivals:
             yield from self._bound(pod)
 
@@ -64,11 +66,11 @@ class CooldownJudge:
 
     def _is_owed(self, one: Vanished) -> bool:
         """Whether the cool-down lasts, and the operator could know of it."""
-        if self._world.now >= one.gone_at + self._seconds:
+        if self._world.now >= one.until:
             return False
         blows = [(time, each.verb) for time, each in self._world.history if isinstance(each, ev.Acted)]
         is_skewed = any(verb == "skew" for _, verb in blows)
-        if is_skewed and self._world.now >= one.gone_at + self._seconds - 2 * LONGEST_SKEW:
+        if is_skewed and self._world.now >= one.until - 2 * LONGEST_SKEW:
             return False
         has_restarted = any(
             verb in {"kill", "stop"} and self._trouble.end_of(time) > one.gone_at for time, verb in blows
