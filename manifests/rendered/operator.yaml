@@ -750,7 +750,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.32.0
+          image: dra-scheduler:0.33.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -850,7 +850,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.32.0
+          image: dra-scheduler:0.33.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -950,7 +950,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.32.0
+          image: dra-scheduler:0.33.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -1050,7 +1050,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.32.0
+          image: dra-scheduler:0.33.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
