@@ -33,6 +33,25 @@ UNINSTALL = documented("dra uninstall")
 OURS = "-l app.kubernetes.io/part-of=dra-scheduler"
 KINDS = "crds,deployments,clusterroles,clusterrolebindings,flowschemas,roles,namespaces,poddisruptionbudgets"
 KINDS += ",mutatingadmissionpolicies,mutatingadmissionpolicybindings,validatingadmissionpolicies"
+MISTAKEN_PATCHES = [
+    (
+        "speech",
+        {"deviceResources": [{"name": "h100", "quota": 3}]},
+        ["this removes the definition of h100", "this leaves out the limit of h100"],
+    ),
+    (
+        "vision",
+        {"deviceResources": [{"name": "h100", "limit": 3}]},
+        ["this removes the definition of l4", "this leaves out the quota of h100, l4"],
+    ),
+    ("vision", {"resources": None}, ["this leaves out the quota of gpu"]),
+    (
+        "vision",
+        {"resources": {"cpu": {"quota": 64}}},
+        ["spec.resources.cpu is in millicores, and has an amount below 1000"],
+    ),
+    ("vision", {"resources": {"gpu": {"quota": 0}}}, []),
+]
 
 
 @pytest.fixture
@@ -290,7 +309,7 @@ def test_the_crds_alone_are_uninstalled_unless_a_finalizer_would_hold_them(admin
     assert not api.items(DEFINITIONS)
 
 
-def test_kubectl_warns_of_a_queue_without_quota_and_limit_and_the_sample_is_whole(admin: Administrator) -> None:
+def test_kubectl_warns_of_mistakes_in_queues_but_not_of_the_sample_or_the_recipe(admin: Administrator) -> None:
     admin.run("dra install --no-operator | kubectl apply -f -")
     await_crds(admin.api)
     sample = f"cat <<END\n{dra('install', '--sample', 'team-queue').out}END\n"
@@ -308,6 +327,14 @@ def test_kubectl_warns_of_a_queue_without_quota_and_limit_and_the_sample_is_whol
             f"echo '{json.dumps(queue)}' | kubectl create --warnings-as-errors --dry-run=server -o json -f -"
         )
         assert json.loads(stored)["spec"]["resources"] == {"gpu": terms}
+
+    admin.run("kubectl apply --warnings-as-errors -f docs/examples/models/queues.yaml")
+    admin.run("""kubectl patch queue vision --type merge -p '{"spec": {"resources": {"gpu": {"quota": 6}}}}'""")
+    for name, spec, warnings in MISTAKEN_PATCHES:
+        patch = f"kubectl patch queue {name} --dry-run=server --type merge -p '{json.dumps({'spec': spec})}'"
+        ended = admin.attempt(patch)
+        assert (ended.returncode, re.findall(r"': ([^:\n]*)", ended.stderr)) == (0, warnings), ended.stderr
+    assert "the definition of l4" in admin.attempt("kubectl delete queue vision --dry-run=server").stderr
 
 
 def test_uninstalling_keeps_the_classes_in_use_and_names_what_is_left(admin: Administrator) -> None:

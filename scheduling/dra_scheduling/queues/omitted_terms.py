@@ -39,6 +39,6 @@ def _with_zero_weights(siblings: Sequence[QueueTerms]) -> Iterator[QueueTerms]:
 
 def _with_gpu_limit(terms: QueueTerms, models: Iterable[str]) -> QueueTerms:
     """Return the terms without a limit of GPUs if that is omitted beside a quota of one of these GPU models."""
-    if not (terms.omits_gpu_limit and any(terms.allowance(name).quota for name in models)):
+    if not (GPU in terms.without_limit and any(terms.allowance(name).quota for name in models)):
         return terms
     return replace(terms, allowances={**terms.allowances, GPU: terms.allowance(GPU)._replace(limit=INFINITE)})

@@ -30,6 +30,8 @@ from kube_cel import admission_problem
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT
 
 SPEC_UNITS = {CPU: NANO_PER_MILLI, MEMORY: 10**6 * NANO_PER_UNIT}
+UNIT_WORDS = {CPU: ("millicores", "CPUs"), MEMORY: ("MB", "GB")}
+"""The unit of a spec, and the one that people expect, which is 1,000 times as much."""
 MOST_DEVICE_RESOURCES = 32
 ANNOTATION_PATH = f"$.metadata.annotations['{DEVICE_QUOTAS_ANNOTATION}']"
 POLICY_FIELDS = {
@@ -70,6 +72,8 @@ class QueueProblem(msgspec.Struct, frozen=True):
     reason: str
     path: str
     message: str
+    is_mistake: bool = False
+    """Whether it makes the condition `Valid` false, although the queue still takes pods."""
 
     def __str__(self) -> str:
         return f"{self.path.removeprefix('$.')}: {self.message}"
@@ -96,14 +100,20 @@ class QueueTerms(msgspec.Struct, frozen=True, kw_only=True):
     consolidation_min_runtime: float | None = None
     errors: tuple[QueueProblem, ...] = ()
     unmatched: tuple[str, ...] = ()
-    """Of an earlier spec: the models whose definition stays in force."""
+    """Of an earlier spec: the device resources whose definition stays in force."""
     unweighted: tuple[str, ...] = ()
     """The resources whose weight is omitted. It is 1 here, and depends on the siblings in a tree."""
-    omits_gpu_limit: bool = False
+    without_quota: tuple[str, ...] = ()
+    without_limit: tuple[str, ...] = ()
+    """The listed resources in which that field is omitted."""
 
     def allowance(self, resource: str) -> ResourceTerms:
         """Return the terms for a resource, named by the queue or not."""
         return self.allowances.get(resource, BEST_EFFORT)
+
+    def writes_quota(self, resource: str) -> bool:
+        """Whether the spec has a number as that quota, even 0."""
+        return resource in self.paths and resource not in self.without_quota
 
 
 class _AnnotatedQuota(DeviceQuota, frozen=True, forbid_unknown_fields=True):
@@ -113,7 +123,7 @@ class _AnnotatedQuota(DeviceQuota, frozen=True, forbid_unknown_fields=True):
 def terms_of(queue: Queue) -> QueueTerms:
     """Return the terms of a queue. Whatever is invalid is listed in `errors`, and the rest is still read."""
     spec = queue.spec
-    devices, errors = _device_quotas(queue)
+    devices, errors = device_quotas(queue)
     written: dict[str, tuple[str, QueueResource | DeviceQuota]] = {}
     if (own := spec.resources) is not None:
         # In KAI, leaving out `gpu` is how a queue is kept off the GPUs.
@@ -149,8 +159,15 @@ def terms_of(queue: Queue) -> QueueTerms:
         errors=(*errors, *_runtime_errors(queue), *_policy_errors(spec)),
         unmatched=tuple(queue.metadata.annotations.get(UNMATCHED_MODELS, "").splitlines()),
         unweighted=tuple(name for name, (_, entry) in written.items() if is_omitted(entry.over_quota_weight)),
-        omits_gpu_limit=GPU in written and is_omitted(written[GPU][1].limit),
+        without_quota=tuple(name for name, (_, entry) in written.items() if is_omitted(entry.quota)),
+        without_limit=tuple(name for name, (_, entry) in written.items() if is_omitted(entry.limit)),
     )
+
+
+def unit_advice(resource: str, field: str, amount: int) -> str:
+    """Return how to write an amount of cpu or memory that was meant in the larger unit."""
+    (unit, expected), written = UNIT_WORDS[resource], amount / SPEC_UNITS[resource]
+    return f"the {resource} {field} is only {written:g} {unit}: for {written:g} {expected}, write {written * 1000:.0f}"
 
 
 def limit_of(written: QueueResource | DeviceQuota) -> float:
@@ -174,7 +191,7 @@ def _allowance(resource: str, written: QueueResource | DeviceQuota) -> ResourceT
     return ResourceTerms(quota, limit, NANO_PER_UNIT if is_omitted(weight) else exact(weight))
 
 
-def _device_quotas(queue: Queue) -> tuple[list[tuple[str, DeviceQuota]], list[QueueProblem]]:
+def device_quotas(queue: Queue) -> tuple[list[tuple[str, DeviceQuota]], list[QueueProblem]]:
     """Return the entries with their paths; the field wins over the annotation."""
     path, entries = "$.spec.deviceResources", queue.spec.device_resources
     text = queue.metadata.annotations.get(DEVICE_QUOTAS_ANNOTATION)

@@ -124,7 +124,8 @@ def _inherited_errors(tree: QueueTree, queue: str) -> tuple[QueueProblem, ...]:
 def _conditions(figures: QueueFigures) -> Iterator[Condition]:
     problems = figures.errors or figures.warnings
     message = in_short([str(one) for one in problems], SHOWN_PROBLEMS, "; ")
-    yield Condition(VALID, str(not figures.errors), problems[0].reason if problems else VALID, message)
+    is_valid = not (figures.errors or any(one.is_mistake for one in problems))
+    yield Condition(VALID, str(is_valid), problems[0].reason if problems else VALID, message)
     lost = next((one for one in figures.errors if one.reason == "ParentNotFound"), None)
     orphan = ("True", lost.reason, lost.message) if lost else ("False", "NoParentMissing", "")
     yield Condition(ORPHAN, *orphan)

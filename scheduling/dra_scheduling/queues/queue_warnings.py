@@ -3,18 +3,14 @@
 from collections.abc import Collection, Iterator, Mapping
 
 from dra_scheduling.basics.refusals import did_you_mean, in_short
-from dra_scheduling.basics.resources import CPU
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, figure
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, DeviceResource, figure
 from dra_scheduling.queues.models import ModelGap
 from dra_scheduling.queues.omitted_terms import writes_weight
-from dra_scheduling.queues.queue_spec import SPEC_UNITS, QueueProblem, QueueTerms
+from dra_scheduling.queues.queue_spec import SPEC_UNITS, QueueProblem, QueueTerms, unit_advice
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.tree_repair import PARENT_PATH, SHOWN_NAMES
 from kube_cel.quantity import NANO_PER_UNIT
-
-UNIT_WORDS = {CPU: ("millicores", "CPUs"), MEMORY: ("MB", "GB")}
-"""The unit of a spec, and the one that people expect, which is 1,000 times as much."""
 
 
 def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tuple[QueueProblem, ...]:
@@ -23,6 +19,8 @@ def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tup
         return ()
     terms = tree.stated_terms(queue)
     return (
+        *_about_definitions(tree, tree.written_terms(queue)),
+        *_about_slips(tree, terms),
         *_about_move(tree, terms),
         *_about_limits(tree, terms),
         *_about_units(terms),
@@ -30,6 +28,7 @@ def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tup
         *_about_devices(tree, terms, classes),
         *_about_default(tree, terms),
         *_about_models(tree, terms),
+        *_about_sum(tree, terms),
         *_about_weight(tree, terms),
     )
 
@@ -48,13 +47,11 @@ def model_warnings(tree: QueueTree, queue: str, gaps: Mapping[str, ModelGap]) ->
     """Yield the models that the queue defines, and whose limits may not work as they are meant."""
     written = tree.written_terms(queue)
     for one in written.defined:
-        path, is_in_force = written.paths[one.name], one in tree.terms(queue).defined
-        if gaps.get(one.name) is ModelGap.ABSENT or not is_in_force:
-            field = "selectors, which see only DRA devices" if one.selectors else "nodeSelector"
-            kept = "" if is_in_force else "; until one has, the earlier definition applies"
-            yield QueueProblem(
-                ModelGap.ABSENT.value, path, f"no ready node has a device of {one.name}: check its {field}{kept}"
-            )
+        if one.name in tree.repaired.overruled:
+            continue
+        path = written.paths[one.name]
+        if gaps.get(one.name) is ModelGap.ABSENT:
+            yield QueueProblem(ModelGap.ABSENT.value, path, _no_device_text(one))
         elif one.name in gaps:
             message = (
                 f"GPUs of device plugins never count as {one.name}: for these, write nodeSelector without selectors"
@@ -76,6 +73,41 @@ def parent_warning(tree: QueueTree, queue: str) -> str:
     """Return the warning for pods that name a queue with children; empty for any other queue."""
     names = in_short(tree.children(queue), SHOWN_NAMES)
     return names and f"queue {queue} has child queues ({names}): pods that name it get only the quota that these leave"
+
+
+def _no_device_text(model: DeviceResource) -> str:
+    field = "selectors, which see only DRA devices" if model.selectors else "nodeSelector"
+    return f"no ready node has a device of {model.name}: check its {field}"
+
+
+def _about_definitions(tree: QueueTree, written: QueueTerms) -> Iterator[QueueProblem]:
+    overruled = tree.repaired.overruled
+    for resource, path in written.paths.items():
+        if (unmatched := overruled.get(resource)) is not None:
+            if unmatched in written.defined:
+                message = f"{_no_device_text(unmatched)}; until one has, the earlier definition applies"
+                yield QueueProblem(ModelGap.ABSENT.value, path, message, is_mistake=True)
+        elif resource in overruled or not (resource in BUILT_IN_RESOURCES or resource in tree.device_resources):
+            effect = (
+                " any more; until one has, the earlier definition applies"
+                if resource in overruled
+                else f", so nothing is charged to it{did_you_mean(resource, tree.device_resources)}"
+            )
+            message = f"no queue has deviceClasses, nodeSelector or selectors for {resource}{effect}"
+            yield QueueProblem("DeviceResourceUndefined", path, message, is_mistake=True)
+
+
+def _about_slips(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
+    written = tree.written_terms(terms.name)
+    for resource, field in tree.repaired.slips.get(terms.name, ()):
+        was = figure(resource, getattr(terms.allowance(resource), field))
+        path = f"{written.paths[resource]}.{field}" if resource in written.paths else "$.spec"
+        if field == "quota" and not written.writes_quota(resource):
+            message = f"an edit left out the {resource} quota, which stays {was} until you write one, even if that is 0"
+            yield QueueProblem("QuotaOmitted", path, message, is_mistake=True)
+        else:
+            advice = unit_advice(resource, field, getattr(written.allowance(resource), field))
+            yield QueueProblem("AmountVerySmall", path, f"{advice}; until then it stays {was}", is_mistake=True)
 
 
 def _about_move(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
@@ -108,6 +140,16 @@ def _about_models(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
         yield QueueProblem("NoQuotaOfModels", terms.paths.get(GPU, "$.spec"), message)
 
 
+def _about_sum(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
+    quotas = [terms.allowance(name).quota for name in tree.models.of_gpu if name in tree.models.with_quota]
+    if (own := terms.allowance(GPU).quota) < (total := sum(quotas)) < INFINITE:
+        message = (
+            f"the gpu quota of {figure(GPU, own)} is below the sum of its models' quotas ({figure(GPU, total)}): "
+            "it bounds only non-preemptible pods and protected replicas; omit it, and change the models' quotas"
+        )
+        yield QueueProblem("QuotaBelowModels", f"{terms.paths.get(GPU, '$.spec')}.quota", message)
+
+
 def _about_limits(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
     for resource, path in terms.paths.items():
         quota, limit, _ = terms.allowance(resource)
@@ -134,13 +176,10 @@ def _about_units(terms: QueueTerms) -> Iterator[QueueProblem]:
     """Warn of less than one CPU or GB in all, or than half of one for each guaranteed GPU. Thousands are meant."""
     gpus = terms.allowance(GPU).quota
     least = max(1000, 500 * gpus // NANO_PER_UNIT if gpus < INFINITE else 0)
-    for resource, (unit, expected) in UNIT_WORDS.items():
+    for resource, unit in SPEC_UNITS.items():
         for field, amount in zip(("quota", "limit"), terms.allowance(resource)[:2], strict=True):
-            if amount < INFINITE and 0 < (written := amount / SPEC_UNITS[resource]) < least and written % 1000:
-                message = (
-                    f"the {resource} {field} is only {written:g} {unit}: "
-                    f"for {written:g} {expected}, write {written * 1000:.0f}"
-                )
+            if amount < INFINITE and 0 < (written := amount / unit) < least and written % 1000:
+                message = unit_advice(resource, field, amount)
                 yield QueueProblem("AmountVerySmall", f"{terms.paths.get(resource, '$.spec')}.{field}", message)
 
 
@@ -162,12 +201,6 @@ def _about_children(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem
 
 
 def _about_devices(tree: QueueTree, terms: QueueTerms, classes: Collection[str]) -> Iterator[QueueProblem]:
-    for resource, path in terms.paths.items():
-        if resource not in BUILT_IN_RESOURCES and resource not in tree.device_resources:
-            message = (
-                f"no queue has deviceClasses, nodeSelector or selectors for {resource}, so nothing is charged to it"
-            )
-            yield QueueProblem("DeviceResourceUndefined", path, message)
     for defined in terms.defined:
         path, valid = terms.paths[defined.name], tree.device_resources[defined.name]
         if defined != valid:

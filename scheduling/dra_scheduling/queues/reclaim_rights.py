@@ -156,6 +156,8 @@ class ReclaimRights:
 
         Another service keeps the quota. It could lose its last replica otherwise, or take the place back.
         """
+        if queue in (doubted := self._table.tree.doubted):
+            deserved = {name: amount + doubted[queue].get(name, 0) for name, amount in deserved.items()}
         if not self._parts or victim.serves:
             return deserved
         parts = {name: some[queue] for name, some in self._parts.items() if queue in some}

@@ -1,19 +1,29 @@
 """Makes a sound tree of any Queues, so that a bad edit takes nothing from running pods.
 
-Where a queue's earlier spec was kept, that stands in for a deleted Queue, an invalid field or an unusable parent. All
-other fields take effect, or breaking a Queue would ward off a lower limit. Without an earlier spec, a queue that does
-not reach the top becomes a top queue, and keeps its `errors`.
+Where a queue's earlier spec was kept, that stands in for a deleted Queue, an invalid field, an unusable parent, or an
+amount that has `slipped`. All other fields take effect, or breaking a Queue would ward off a lower limit. Without an
+earlier spec, a queue that does not reach the top becomes a top queue, and keeps its `errors`.
+
+A kept definition of a device resource belongs to no queue. It counts for all that name the resource.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import in_short
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, NODE_RESOURCES
+from dra_scheduling.model.crds.queues import DEFINITION
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, NODE_RESOURCES, DeviceResource
 from dra_scheduling.queues.omitted_terms import with_omitted_terms
-from dra_scheduling.queues.queue_spec import ANNOTATION_PATH, POLICY_FIELDS, QueueProblem, QueueTerms, ResourceTerms
+from dra_scheduling.queues.queue_spec import (
+    ANNOTATION_PATH,
+    POLICY_FIELDS,
+    SPEC_UNITS,
+    QueueProblem,
+    QueueTerms,
+    ResourceTerms,
+)
 
 ROOT = ""
 """The parent of the top-level queues."""
@@ -24,6 +34,9 @@ SHOWN_NAMES = 4
 _TOO_DEEP = QueueProblem("TooDeep", PARENT_PATH, f"queues may be nested at most {DEEPEST} levels deep")
 _DELETED = QueueProblem("Deleted", "$", "it was deleted")
 _Terms = Mapping[str, QueueTerms]
+_Definitions = Mapping[str, DeviceResource]
+Slip = tuple[str, str]
+"""A resource, and its field `quota` or `limit`."""
 
 
 class RepairedTree:
@@ -32,7 +45,14 @@ class RepairedTree:
     def __init__(self, written: _Terms, kept: _Terms) -> None:
         self.detached, cuts = _detached(written)
         """Why queues do not reach the top as they are written."""
-        self.terms = {**written, **{name: _mended(written.get(name, old), old) for name, old in kept.items()}}
+        earlier = {one.name: one for old in kept.values() for one in old.defined if one.name in old.unmatched}
+        kept = {name: old for name, old in kept.items() if not name.startswith(DEFINITION)}
+        defined = _definitions(written) if earlier or kept else {}
+        written = _with_definitions(written, earlier)
+        self.slips = _slips(written, kept, {**_definitions(kept), **defined, **earlier}) if kept else {}
+        """By queue, the amounts whose earlier value stays in force."""
+        mended = {name: _mended(written.get(name, old), old, self.slips.get(name, ())) for name, old in kept.items()}
+        self.terms = {**written, **mended}
         self.delayed_moves: set[str] = set()
         """The queues whose new parent lacks the quota for them."""
         moving = [written[name] for name in sorted(kept.keys() & written) if written[name].parent != kept[name].parent]
@@ -45,7 +65,13 @@ class RepairedTree:
             self.terms[name] = replace(kept[name], errors=(_DELETED,))
         problems, cuts = _detached(self.terms) if kept else (self.detached, cuts)
         self.terms.update({name: _at_top(self.terms[name], problems[name]) for name in cuts})
-        self.terms = with_omitted_terms(self.terms)
+        self.terms = with_omitted_terms(_with_definitions(self.terms, earlier))
+        self.overruled = {
+            name: defined.get(name)
+            for name, one in earlier.items()
+            if defined.get(name) != one and any(name in terms.paths for terms in self.terms.values())
+        }
+        """The device resources whose earlier definition is needed, each with the written one, if there is any."""
 
     def _move(self, queue: QueueTerms) -> bool:
         """Give a queue its written parent if that does no harm; return whether it was done."""
@@ -73,27 +99,99 @@ def _uncovered(terms: _Terms, queue: str) -> Iterator[str]:
                 yield resource
 
 
-def _mended(new: QueueTerms, old: QueueTerms) -> QueueTerms:
-    """Return the new terms under the old parent, with the old value of each invalid field and unmatched model."""
+def _definitions(terms: _Terms) -> dict[str, DeviceResource]:
+    """Return the definitions by name. Of two, the older queue's counts."""
+    youngest_first = sorted(terms.values(), key=lambda one: (one.created, one.name), reverse=True)
+    return {one.name: one for queue in youngest_first for one in queue.defined}
+
+
+def _with_definitions(terms: _Terms, definitions: _Definitions) -> _Terms:
+    """Return the terms as if each queue that names one of these resources defined it so."""
+    changed = {}
+    for queue in terms.values() if definitions else ():
+        if named := {name: one for name, one in definitions.items() if name in queue.paths}:
+            defined = {one.name: one for one in queue.defined} | named
+            changed[queue.name] = replace(queue, defined=tuple(defined.values()))
+    return {**terms, **changed} if changed else terms
+
+
+def slipped(new: QueueTerms, old: QueueTerms) -> Iterator[Slip]:
+    """Yield the quotas that an edit has left out, and the amounts of cpu and memory that it gave in a wrong unit.
+
+    A merge patch replaces a whole list, and an applied manifest removes what it omits. So only a written 0 is a cut.
+    """
+    for resource in old.paths:
+        quota = old.allowance(resource).quota
+        if quota and not new.writes_quota(resource) and new.allowance(resource).quota != quota:
+            yield resource, "quota"
+    for resource, unit in SPEC_UNITS.items():
+        for field, now, was in zip(("quota", "limit"), new.allowance(resource), old.allowance(resource), strict=False):
+            if 0 < now < 1000 * unit and 100 * now <= was:
+                yield resource, field
+
+
+def _slips(written: _Terms, kept: _Terms, definitions: _Definitions) -> dict[str, list[Slip]]:
+    """Return what has `slipped`, without the quotas that other ones have replaced."""
+    found = {name: list(slipped(written[name], old)) for name, old in kept.items() if name in written}
+    of_gpu = [name for name, one in definitions.items() if one.is_model and not one.device_classes]
+
+    def has_same_devices(queue: QueueTerms, model: str) -> bool:
+        same = (name for name in of_gpu if replace(definitions[name], name=model) == definitions[model])
+        return any(queue.allowance(name).quota for name in (GPU, *same))
+
+    def is_replaced(queue: str, resource: str) -> bool:
+        quota = kept[queue].allowance(resource).quota
+        if resource == GPU:
+            return sum(_implied_quota(written, queue, name) for name in of_gpu) >= quota
+        if resource not in definitions:
+            return resource not in NODE_RESOURCES
+        if any(one.allowance(resource).quota for one in written.values()):
+            return definitions[resource].is_model and _implied_quota(written, queue, resource) >= quota
+        if resource not in of_gpu:
+            return not any(resource in one.paths for one in written.values())
+        # While one queue keeps its quota of a model, no other quota protects pods on these GPUs.
+        losers = [name for name, old in kept.items() if name not in written and old.allowance(resource).quota]
+        losers += (name for name, slips in found.items() if (resource, "quota") in slips)
+        return all(name in written and has_same_devices(written[name], resource) for name in losers)
+
+    left = {name: [one for one in slips if not is_replaced(name, one[0])] for name, slips in found.items()}
+    return {name: slips for name, slips in left.items() if slips}
+
+
+def _implied_quota(terms: _Terms, queue: str, model: str, depth: int = DEEPEST) -> int:
+    """Return the queue's quota of a model, or else that of its children."""
+    children = (name for name, one in terms.items() if depth and one.parent == queue != name)
+    return terms[queue].allowance(model).quota or sum(_implied_quota(terms, one, model, depth - 1) for one in children)
+
+
+def _mended(new: QueueTerms, old: QueueTerms, slips: Collection[Slip]) -> QueueTerms:
+    """Return the new terms under the old parent, with the old value of each field that is invalid or has slipped."""
     bad = {one.path for one in new.errors}
     has_bad_entry = any(path.startswith((ANNOTATION_PATH, "$.spec.deviceResources")) for path in bad)
-    lost = [name for name in old.paths if has_bad_entry and name not in new.paths and name not in BUILT_IN_RESOURCES]
+    unread = [name for name in old.paths if has_bad_entry and name not in new.paths and name not in BUILT_IN_RESOURCES]
+    lost = [*unread, *(name for name, _ in slips if name not in new.paths)]
+    bad.update(f"{new.paths[name]}.{field}" for name, field in slips if name in new.paths)
+    # What an omitted limit means depends on the quota, and an unlimited quota is as large as its limit.
+    relimited = [
+        name
+        for name in new.without_quota
+        if (name, "quota") in slips
+        and (name in new.without_limit or min(old.allowance(name).quota, new.allowance(name).limit) >= INFINITE)
+    ]
+    bad.update(f"{new.paths[name]}.limit" for name in relimited)
     allowances = {**new.allowances, **{name: old.allowances[name] for name in lost}}
     for name, path in new.paths.items():
         fields = zip(("quota", "limit", "overQuotaWeight"), old.allowance(name), allowances[name], strict=True)
         allowances[name] = ResourceTerms(*(was if f"{path}.{field}" in bad else now for field, was, now in fields))
-    earlier = {one.name: one for one in old.defined if one.name in old.unmatched}
-    still_omitted = (name for name in old.unweighted if f"{new.paths.get(name)}.overQuotaWeight" in bad)
+    still_omitted = (name for name in old.unweighted if name in lost or f"{new.paths.get(name)}.overQuotaWeight" in bad)
     return replace(
         new,
         unweighted=(*new.unweighted, *still_omitted),
+        without_limit=tuple(name for name in new.without_limit if name not in relimited or name in old.without_limit),
         parent=old.parent,
         allowances=allowances,
         paths={**new.paths, **{name: old.paths[name] for name in lost}},
-        defined=(
-            *(earlier.get(one.name, one) for one in new.defined),
-            *(one for one in old.defined if one.name in lost),
-        ),
+        defined=(*new.defined, *(one for one in old.defined if one.name in unread)),
         errors=(),
         **{name: getattr(old, name) for field, name in POLICY_FIELDS.items() if f"$.spec.{field}" in bad},
     )

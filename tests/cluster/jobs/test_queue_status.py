@@ -127,3 +127,53 @@ def test_status_metrics_and_usage_follow_the_pods(world: World, scheduler: Runni
     for name in "cba":
         world.remove(PODS, name)
     wait_until(lambda: figures(top) == ["0", "0", "0", "Valid"], "the end of all charges")
+
+
+@pytest.mark.controlplane
+def test_merge_patches_that_drop_a_definition_and_a_quota_evict_nobody(
+    world: World, scheduler: RunningOperator
+) -> None:
+    llm, vision = world.named("llm"), world.named("vision")
+
+    def submit(name: str, team: str) -> None:
+        metadata = {"name": name, "labels": {"kai.scheduler/queue": team}}
+        world.create({**manifests.pod(name, limits={"nvidia.com/gpu": 1}), "metadata": metadata})
+
+    def patch(**entry: object) -> None:
+        spec = {"deviceResources": [{"name": "h100", **entry}]}
+        scheduler.wait_seen(world.api.patch(path_of(QUEUES, llm), {"spec": spec}))
+
+    def shown() -> tuple[str, ...]:
+        status = world.api.get(QUEUES, llm).get("status", {})
+        valid = next(iter(status.get("conditions", ())), {})
+        return valid.get("status"), valid.get("reason"), status.get("gpus", {}).get("models")
+
+    def events() -> set[str]:
+        about = {"fieldSelector": f"involvedObject.name={llm},type=Warning"}
+        return {one["reason"] for one in world.api.items("v1/events", namespace="default", selectors=about)}
+
+    def holds() -> set[str]:
+        return {hold["id"] for one in world.api.items(OF_CLUSTER["HoldSet"]) for hold in one["spec"]["holds"]}
+
+    label = {"model": world.named("h100")}
+    world.node("n1", labels=label, resources={"nvidia.com/gpu": "2"})
+    world.create(queue(llm, deviceResources=[{"name": "h100", "nodeSelector": label, "quota": 1}]))
+    scheduler.wait_seen(world.create(queue(vision, deviceResources=[{"name": "h100", "quota": 0}])))
+    for name in "ab":
+        submit(name, llm)
+        world.bound(name)
+
+    patch(quota=2)
+    wait_until(lambda: shown() == ("False", "DeviceResourceUndefined", "h100=2"), "the new quota of the old model")
+    wait_until(lambda: "DeviceResourceUndefined" in events(), "the Event")
+    patch(limit=2)
+    wait_until(lambda: holds() == {"definition h100", llm}, "both holds")
+    scheduler.kill()
+    submit("c", vision)
+    scheduler.run()
+    world.pending("c", "reclaim")
+    assert (world.bound_pods(), shown()[2]) == (["a", "b"], "h100=2")
+
+    patch(nodeSelector=label, quota=0)
+    world.bound("c")
+    wait_until(lambda: shown()[:2] == ("True", "Valid") and holds().isdisjoint({"definition h100", llm}), "the end")

@@ -48,7 +48,7 @@ PROBLEMS = {
     "True LimitBelowQuota: omit it for none": [queue("q", 2, limit=0)],
     "True LimitAboveParent: its parent a (2)": [queue("a", limit=2), queue("a/q", limit=3)],
     "True ChildrenAboveParent: add up to 4": [queue("q", 3), queue("q/a", 2), queue("q/b", 2)],
-    "True DeviceResourceUndefined: for fpga": [annotated('[{"name": "fpga"}]')],
+    "False DeviceResourceUndefined: for fpga": [annotated('[{"name": "fpga"}]')],
     "True DeviceClassNotFound: DeviceClass x": [annotated('[{"name": "fpga", "deviceClasses": ["x"]}]')],
     "True DeviceResourceConflict: an older queue": [
         queue("q", device_resources=(FPGA,)),
@@ -61,7 +61,7 @@ PROBLEMS = {
 @pytest.mark.parametrize("expected", PROBLEMS)
 def test_a_problem_is_a_condition_of_that_queue_alone(expected: str) -> None:
     tree = tree_of(queue("good"), *PROBLEMS[expected])
-    table = table_of(tree, 8, {}, {"good": 8} if expected.startswith("True") else {"good": 8, "q": 8})
+    table = table_of(tree, 8, {}, {"good": 8} if tree.refusal("q") is None else {"good": 8, "q": 8})
 
     valid, orphan, _ = queue_status(figures_of(table, "q", ["fpga"], {}), QueueStatus(), "").conditions
 
@@ -70,7 +70,7 @@ def test_a_problem_is_a_condition_of_that_queue_alone(expected: str) -> None:
     assert f"{valid.status} {valid.reason}" == head
     assert text in valid.message
     assert orphan.is_true == ("ParentNotFound" in head)
-    assert valid.is_true == (refusal is None)
+    assert (refusal is None) == (valid.is_true or valid.reason == "DeviceResourceUndefined")
     assert (tree.refusal("good"), table.fair_share("good")["gpu"]) == (None, nano(8)["gpu"])
 
 

@@ -214,14 +214,12 @@ spec:
                         description: A partition counts the part of this shared counter that it consumes.
                         type: string
                       quota:
-                        description: The guaranteed amount. -1 is unlimited.
+                        description: The guaranteed amount. -1 is unlimited; 0 if omitted.
                         type: number
-                        default: 0
                         x-kubernetes-validations: *amount
                       limit:
-                        description: The most that the queue may use. -1 is unlimited.
+                        description: The most that the queue may use. Unlimited if it is -1 or omitted.
                         type: number
-                        default: -1
                         x-kubernetes-validations: *amount
                       overQuotaWeight:
                         description: The queue's weight when what the quotas leave is divided.

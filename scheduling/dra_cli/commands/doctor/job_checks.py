@@ -23,6 +23,7 @@ from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.opt_in_terms import opt_in_terms_of
 from dra_scheduling.jobs.remedies import MissingQueue, UnservedResource, unserved_resource
 from dra_scheduling.jobs.shard_scope import ShardScope
+from dra_scheduling.model.crds.holds import HoldSet
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, JobObject
@@ -30,7 +31,7 @@ from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.metadata.fractions import WHOLE_GPU
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.shards import Shard
+from dra_scheduling.model.shards import WRITER_LABEL, Shard
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import BatchJob, OwnerObject
 from dra_scheduling.queues.queue_tree import QueueTree
@@ -54,7 +55,7 @@ async def check_queues(cluster: ExaminedCluster, installation: Installation) -> 
     for namespace in state.namespaces.values():
         state.queue_gate.set_namespace(namespace.name, namespace)
     state.queue_gate.share(settings.shared_queues)
-    return queue_findings(cluster.objects(Queue, DeviceClass, *JOB_KINDS), names, shard, state)
+    return queue_findings(cluster.objects(Queue, HoldSet, DeviceClass, *JOB_KINDS), names, shard, state)
 
 
 def queue_findings(
@@ -97,14 +98,22 @@ def _suspicious_queues(
 ) -> Iterator[Diagnosis]:
     classes = {one.name for one in objects if isinstance(one, DeviceClass)}
     queues = (one for one in objects if isinstance(one, Queue))
-    for of_shard in grouped_by(queues, lambda one: shard.named_in(one.metadata.labels) if shard else "").values():
+    hold_sets = [one for one in objects if isinstance(one, HoldSet)]
+    for writer, of_shard in grouped_by(
+        queues, lambda one: shard.named_in(one.metadata.labels) if shard else ""
+    ).items():
         tree = QueueTree()
         tree.use_remainder(is_on=has_remainder)
         for queue in of_shard:
             tree.apply(queue)
+        for stored in hold_sets:
+            if not shard or stored.metadata.labels.get(WRITER_LABEL, writer) == writer:
+                for name, earlier in stored.kept_queues.items():
+                    tree.keep(name, earlier)
         for name in sorted(tree.objects):
             for problem in queue_warnings(tree, name, classes):
-                yield Diagnosis(Health.WARNING, f"queue {name}: {problem}", "correct the Queue, unless that is meant")
+                remedy = "correct the Queue" if problem.is_mistake else "correct the Queue, unless that is meant"
+                yield Diagnosis(Health.WARNING, f"queue {name}: {problem}", remedy)
 
 
 async def check_quotas(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:

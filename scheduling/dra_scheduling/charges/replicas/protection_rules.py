@@ -306,6 +306,7 @@ class ProtectionRules:
         is_firm = not job.may_borrow_whole and job.preemptibility != SEMI_PREEMPTIBLE
         return job.queue in tree.attached and all(
             one <= (tree.quota_to_keep(queue, name) if is_firm else tree.terms(queue).allowance(name).quota)
+            or (bool(tree.doubted) and one <= tree.terms(queue).allowance(name).quota + tree.doubt(queue, name))
             for (queue, name), one in needs.items()
         )
 
@@ -348,9 +349,12 @@ class ProtectionRules:
     def _left(self, book: ChargeBook, queue: str, name: str) -> int:
         if (queue, name) == _WHOLE_GPUS:
             return self.whole_gpus.left() if self.whole_gpus else 0
-        if pool := self._tree.remainder.unnamed.get((queue, name)):
-            return self._tree.remainder.free(pool, book.sums.kept)
-        return self._tree.terms(queue).allowance(name).quota - book.sums.get(queue, Figure.NON_PREEMPTIBLE).get(name, 0)
+        tree = self._tree
+        doubt = tree.doubt(queue, name) if tree.doubted else 0
+        if not doubt and (pool := tree.remainder.unnamed.get((queue, name))):
+            return tree.remainder.free(pool, book.sums.kept)
+        quota = tree.terms(queue).allowance(name).quota + doubt
+        return quota - book.sums.get(queue, Figure.NON_PREEMPTIBLE).get(name, 0)
 
 
 def _is_kept_safe(hold: Hold) -> bool:

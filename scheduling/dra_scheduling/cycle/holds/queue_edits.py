@@ -1,9 +1,10 @@
 """Keeps the spec that a queue in use had before a harmful edit. It is a hold, so that a restart and `dra` find it.
 
+The definition of a device resource gets a hold of its own, since other queues may need it after its Queue is gone.
 An edit that no replica saw leaves no earlier spec. `tree_repair` has the rules for both cases.
 """
 
-from collections.abc import Sequence
+from collections.abc import Collection, Iterable
 
 from msgspec.structs import replace
 
@@ -11,9 +12,12 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.holds import QUEUE_SPEC, Hold
-from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION, UNMATCHED_MODELS, Queue
-from dra_scheduling.queues.queue_spec import QueueTerms, terms_of
+from dra_scheduling.model.crds.holds import QUEUE_SPEC, Hold, hold_key
+from dra_scheduling.model.crds.queues import DEFINITION, UNMATCHED_MODELS, DeviceQuota, Queue, QueueResources, QueueSpec
+from dra_scheduling.model.slices import CELDeviceSelector, DeviceSelector
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, DeviceResource
+from dra_scheduling.queues.queue_spec import MOST_DEVICE_RESOURCES, QueueTerms, device_quotas, terms_of
+from dra_scheduling.queues.tree_repair import slipped
 
 GRACE_SECONDS = 600.0
 """A deletion or a move may be meant, so it takes effect after this time. An invalid edit never does."""
@@ -27,60 +31,42 @@ class QueueEdits(LoopPart):
     def __init__(self, cluster: Cluster) -> None:
         self._cluster, self._tree, self._book = cluster, cluster.queues, cluster.holds
         self._made: set[str] = set()
-        """The queues whose edit this replica has seen. A follower ends these holds itself, since no HoldSet may."""
+        """The holds for edits that this replica has seen. A follower ends these itself, since no HoldSet may."""
         self._awaits_takeover = False
         self._next_match, self._is_match_put_off = 0.0, False
 
     @hears(Queue)
     def before_change(self, change: ObservedChange) -> None:
-        """Keep the spec of a Queue in use that is deleted, moved or made invalid, or whose model gets a typo."""
-        cluster, tree, new = self._cluster, self._tree, change.value
-        if not isinstance(new, Queue) or (old := tree.objects.get(new.name)) is None:
+        """Keep the definitions and the spec that an edit may spoil. `after_change` ends the holds that are needless."""
+        tree, new = self._tree, change.value
+        if not isinstance(new, Queue) or (old := tree.objects.get(new.name)) is None or not self._cluster.nodes:
             return
-        terms = terms_of(new)
-        is_redefined = terms.defined != tree.written_terms(old.name).defined
-        unmatched = self._unmatched(terms) if is_redefined else []
-        for hold in self._book.of_kind(QUEUE_SPEC) if is_redefined else ():
-            if hold.id == old.name:
-                self._note_unmatched(hold, unmatched)
-        if not (change.is_removed or new.spec.parent_queue != old.spec.parent_queue or terms.errors or unmatched):
+        before, after = tree.written_terms(old.name), QueueTerms(name=old.name) if change.is_removed else terms_of(new)
+        if before == after:
             return
-        is_sound = old.name not in tree.repaired.kept and not tree.terms(old.name).errors
-        if is_sound and cluster.nodes and (unmatched or self._is_in_use(old.name)):
-            notes = {key: text for key, text in old.metadata.annotations.items() if key == DEVICE_QUOTAS_ANNOTATION}
-            notes |= {UNMATCHED_MODELS: "\n".join(unmatched)} if unmatched else {}
-            metadata = ObjectMeta(name=old.name, creation_timestamp=old.metadata.creation_timestamp, annotations=notes)
-            kept, reason = Queue(metadata, old.spec), f"for the pods of queue {old.name}"
-            self._book.put(Hold(kind=QUEUE_SPEC, id=old.name, node=min(cluster.nodes), reason=reason, queue=kept))
-            self._made.add(old.name)
+        hold = self._book.get(hold_key(QUEUE_SPEC, old.name))
+        if hold or before.defined != after.defined:
+            self._keep_definitions(one.name for one in (*before.defined, *after.defined))
+        is_harmful = change.is_removed or after.parent != before.parent or after.errors or any(slipped(after, before))
+        if not (hold or is_harmful) or before.errors or tree.terms(old.name).errors:
+            return
+        if hold and hold.queue:
+            # The next mistake must not undo what was edited on purpose since the first one.
+            slips = {resource for resource, _ in tree.repaired.slips.get(old.name, ())}
+            spec = _with_earlier(old, hold.queue, slips, tree.terms(old.name).parent)
+            self._book.put(replace(hold, queue=_stored(old, spec)))
+        elif self._cluster.charges.charged(old.name):
+            self._keep(_stored(old, _with_earlier(old, old, (), before.parent)), f"for the pods of queue {old.name}")
 
     @hears(Queue)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
         """Follow an edit of the tree."""
         if wake:
-            self.advance(change.now)
+            self._review(change.now, is_edited=True)
 
     def advance(self, now: float) -> None:
-        """End the holds that are not needed, and time the others. Only a leader is sure to have seen all Queues."""
-        cluster, tree = self._cluster, self._tree
-        if cluster.stored_holds.is_writing:
-            self._match_again(now)
-        holds = self._book.of_kind(QUEUE_SPEC)
-        self._awaits_takeover = bool(holds) and not cluster.stored_holds.is_writing
-        self._made.intersection_update(one.id for one in holds)
-        for hold in [one for one in holds if one.id in self._made] if self._awaits_takeover else holds:
-            is_deleted = not self._is_named(hold.id)
-            # Once the last Queue is deleted, nothing is charged, so every queue would seem unused. Then the spec stays
-            # while there is any pod.
-            is_idle = is_deleted and not (self._is_in_use(hold.id) if tree else cluster.placements.pods)
-            if is_idle or hold.id not in tree.repaired.kept:
-                self._book.end(hold)
-                continue
-            may_be_meant = is_deleted or hold.id in tree.repaired.delayed_moves
-            until = (hold.until or now + GRACE_SECONDS) if may_be_meant else None
-            node = hold.node if hold.node in cluster.nodes else min(cluster.nodes, default=hold.node)
-            if (until, node) != (hold.until, hold.node) and not self._awaits_takeover:
-                self._book.put(replace(hold, until=until, node=node))
+        """End the holds that are not needed, and time the others."""
+        self._review(now, is_edited=False)
 
     def next_time(self) -> float | None:
         """Return now if there are holds before the first decision, with which a leader begins to write them."""
@@ -88,41 +74,94 @@ class QueueEdits(LoopPart):
             return 0.0
         return self._next_match if self._is_match_put_off else None
 
-    def _unmatched(self, written: QueueTerms) -> list[str]:
-        """Return the models that would lose all their devices by these terms."""
-        charges, valid = self._cluster.charges, {one.name: one for one in self._tree.terms(written.name).defined}
-        changed = (one for one in written.defined if one.is_model and valid.get(one.name, one) != one)
-        return [one.name for one in changed if charges.has_devices(one.name) and not charges.would_have_devices(one)]
+    def _keep(self, queue: Queue, reason: str) -> None:
+        self._book.put(Hold(kind=QUEUE_SPEC, id=queue.name, node=min(self._cluster.nodes), reason=reason, queue=queue))
+        self._made.add(queue.name)
 
-    def _note_unmatched(self, hold: Hold, names: Sequence[str]) -> None:
-        if (queue := hold.queue) and queue.metadata.annotations.get(UNMATCHED_MODELS, "") != (text := "\n".join(names)):
-            metadata = replace(queue.metadata, annotations={**queue.metadata.annotations, UNMATCHED_MODELS: text})
-            self._book.put(replace(hold, queue=replace(queue, metadata=metadata)))
+    def _keep_definitions(self, names: Iterable[str]) -> None:
+        in_force = self._tree.device_resources
+        for name in sorted(in_force.keys() & names):
+            if self._book.get(hold_key(QUEUE_SPEC, DEFINITION + name)) is None:
+                self._keep(_defining(in_force[name]), f"for the queues that name {name}")
 
-    def _match_again(self, now: float) -> None:
-        """Let the new definitions take effect that have devices by now."""
-        is_early, self._is_match_put_off = now < self._next_match, False
-        for hold in self._book.of_kind(QUEUE_SPEC):
-            if hold.queue and (names := hold.queue.metadata.annotations.get(UNMATCHED_MODELS, "").splitlines()):
-                if is_early:
-                    self._is_match_put_off = True
-                    return
-                written = (one for one in self._tree.written_terms(hold.id).defined if one.name in names)
-                self._note_unmatched(
-                    hold, [one.name for one in written if not self._cluster.charges.would_have_devices(one)]
-                )
-                self._next_match = now + MATCH_SECONDS
+    def _review(self, now: float, *, is_edited: bool) -> None:
+        """Only a leader is sure to have seen all Queues, so a follower reviews just the holds that it has made."""
+        holds, is_writing = self._book.of_kind(QUEUE_SPEC), self._cluster.stored_holds.is_writing
+        self._awaits_takeover, self._is_match_put_off = bool(holds) and not is_writing, False
+        self._made.intersection_update(one.id for one in holds)
+        may_match = is_edited or (is_writing and now >= self._next_match)
+        for hold in [one for one in holds if one.id in self._made] if self._awaits_takeover else holds:
+            self._follow(self._with_needed_definitions(hold, now, may_match=may_match), now)
 
-    def _is_in_use(self, queue: str) -> bool:
-        """Whether the queue has running pods, or defines a device resource that another Queue only names."""
-        tree = self._tree
-        if self._cluster.charges.charged(queue):
-            return True
-        own = {one.name for one in tree.terms(queue).defined}
-        others = [tree.terms(name) for name in tree.objects if name != queue] if own else []
-        own.difference_update(one.name for terms in others for one in terms.defined)
-        return any(not own.isdisjoint(terms.paths) for terms in others)
+    def _with_needed_definitions(self, hold: Hold, now: float, *, may_match: bool) -> Hold:
+        """Let the written definitions take effect that have devices by now, or that would lose none."""
+        if not (hold.queue and (names := _definitions_in(hold))):
+            return hold
+        overruled, charges = self._tree.repaired.overruled, self._cluster.charges
+        needed = [name for name in names if name in overruled]
+        for written in filter(None, [overruled[name] for name in needed]):
+            if not may_match:
+                self._is_match_put_off = True
+                break
+            self._next_match = now + MATCH_SECONDS
+            if not (written.is_model and charges.has_devices(written.name)) or charges.would_have_devices(written):
+                needed.remove(written.name)
+        if needed != names:
+            metadata = hold.queue.metadata
+            metadata = replace(metadata, annotations={**metadata.annotations, UNMATCHED_MODELS: "\n".join(needed)})
+            self._book.put(hold := replace(hold, queue=replace(hold.queue, metadata=metadata)))
+        return hold
+
+    def _follow(self, hold: Hold, now: float) -> None:
+        cluster, tree = self._cluster, self._tree
+        is_deleted = not (hold.id.startswith(DEFINITION) or self._is_named(hold.id))
+        # Once the last Queue is deleted, nothing is charged, so every queue would seem unused. Then the spec stays
+        # while there is any pod.
+        is_idle = is_deleted and not (cluster.charges.charged(hold.id) if tree else cluster.placements.pods)
+        if is_idle or not (hold.id in tree.repaired.kept or _definitions_in(hold)):
+            self._book.end(hold)
+            return
+        may_be_meant = is_deleted or hold.id in tree.repaired.delayed_moves
+        until = (hold.until or now + GRACE_SECONDS) if may_be_meant else None
+        node = hold.node if hold.node in cluster.nodes else min(cluster.nodes, default=hold.node)
+        if (until, node) != (hold.until, hold.node) and not self._awaits_takeover:
+            self._book.put(replace(hold, until=until, node=node))
 
     def _is_named(self, queue: str) -> bool:
         """Whether the Queue exists, or one below it."""
         return queue in self._tree.objects or any(map(self._is_named, self._tree.children(queue)))
+
+
+def _definitions_in(hold: Hold) -> list[str]:
+    return hold.queue.metadata.annotations.get(UNMATCHED_MODELS, "").splitlines() if hold.queue else []
+
+
+def _defining(resource: DeviceResource) -> Queue:
+    """Return the Queue of a hold that only keeps a definition."""
+    entry = DeviceQuota(
+        resource.name,
+        resource.device_classes,
+        resource.capacity,
+        resource.counter,
+        node_selector=dict(resource.node_selector),
+        selectors=tuple(DeviceSelector(CELDeviceSelector(one)) for one in resource.selectors),
+    )
+    metadata = ObjectMeta(name=DEFINITION + resource.name, annotations={UNMATCHED_MODELS: resource.name})
+    return Queue(metadata, QueueSpec(device_resources=(entry,)))
+
+
+def _stored(queue: Queue, spec: QueueSpec) -> Queue:
+    return Queue(ObjectMeta(name=queue.name, creation_timestamp=queue.metadata.creation_timestamp), spec)
+
+
+def _with_earlier(queue: Queue, earlier: Queue, resources: Collection[str], parent: str) -> QueueSpec:
+    """Return the queue's spec below this parent, with the earlier entries of some resources."""
+    entries = [one for _, one in device_quotas(earlier)[0] if one.name in resources]
+    entries += (one for _, one in device_quotas(queue)[0] if one.name not in resources)
+    own = queue.spec.resources
+    if built_in := {
+        name: getattr(earlier.spec.resources, name, None) for name in BUILT_IN_RESOURCES if name in resources
+    }:
+        own = replace(own or QueueResources(), **built_in)
+    devices = tuple(entries[:MOST_DEVICE_RESOURCES])
+    return replace(queue.spec, parent_queue=parent, resources=own, device_resources=devices)

@@ -10,7 +10,9 @@ from kube_cel.quantity import Quantity
 DEVICE_QUOTAS_ANNOTATION = "dra-scheduler.dev/device-quotas"
 """`spec.deviceResources` as JSON, for clusters where KAI's own CRD prunes the field."""
 UNMATCHED_MODELS = "unmatched-models"
-"""On the earlier Queue in a hold: the models whose new definition matches no device, one a line."""
+"""On the earlier Queue in a hold: the device resources whose definition there stays in force, one a line."""
+DEFINITION = "definition "
+"""Begins the name of a Queue in a hold that only has such a definition. No real name has a space."""
 NO_LIMIT = -1.0
 USAGE_NAME = "default"
 """The name of the one QueueUsage that is read."""
@@ -31,7 +33,7 @@ def is_omitted(number: float) -> bool:
 class QueueResource(Value, frozen=True):
     """A queue's terms for one resource. -1 is unlimited."""
 
-    quota: float = 0.0
+    quota: float = OMITTED
     limit: float = OMITTED
     over_quota_weight: float = OMITTED
 
@@ -51,7 +53,7 @@ class DeviceQuota(Value, frozen=True):
     device_classes: tuple[str, ...] = ()
     capacity: str = ""
     counter: str = ""
-    quota: float = 0.0
+    quota: float = OMITTED
     limit: float = NO_LIMIT
     over_quota_weight: float = 1.0
     node_selector: dict[str, str] = {}
