@@ -127,7 +127,7 @@ defaultQueue:
     cpu: {quota: -1, limit: -1, overQuotaWeight: 1}
     memory: {quota: -1, limit: -1, overQuotaWeight: 1}
 
-# An admission policy that warns of a Queue with neither a quota nor a limit, which admits no pod. It refuses nothing.
+# An admission policy that warns of likely mistakes in a Queue, such as an edit that drops a quota. It refuses nothing.
 queueWarnings:
   enabled: true
 

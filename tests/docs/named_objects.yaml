@@ -23,7 +23,7 @@ items:
   - apiVersion: scheduling.run.ai/v2
     kind: Queue
     metadata: {name: vision}
-    spec: {resources: {gpu: {quota: 4}}}
+    spec: {resources: {gpu: {quota: 4}}, deviceResources: [{name: h100, nodeSelector: {model: h100}}]}
     status: {users: {average: {alice: {gpu: 1}}}}
   - {apiVersion: dra-scheduler.dev/v1alpha1, kind: QueueUsage, metadata: {name: default}, spec: {}}
   - apiVersion: v1

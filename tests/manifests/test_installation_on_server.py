@@ -329,6 +329,9 @@ def test_kubectl_warns_of_mistakes_in_queues_but_not_of_the_sample_or_the_recipe
         assert json.loads(stored)["spec"]["resources"] == {"gpu": terms}
 
     admin.run("kubectl apply --warnings-as-errors -f docs/examples/models/queues.yaml")
+    recipe = admin.attempt(documented("/spec/deviceResources", "docs/operate/recipes.md"))
+    h100, l4 = admin.api.get(QUEUES, "vision")["spec"]["deviceResources"]
+    assert (recipe.stderr, h100["quota"], l4["quota"], "nodeSelector" in l4) == ("", 1, 4, True)
     admin.run("""kubectl patch queue vision --type merge -p '{"spec": {"resources": {"gpu": {"quota": 6}}}}'""")
     for name, spec, warnings in MISTAKEN_PATCHES:
         patch = f"kubectl patch queue {name} --dry-run=server --type merge -p '{json.dumps({'spec': spec})}'"
