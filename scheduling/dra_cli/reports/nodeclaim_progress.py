@@ -12,8 +12,10 @@ from dra_cli.reports.instance_type_tables import types_of
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, NODE_POOL_LABEL, ZONE_LABEL, Expanded
 from dra_scheduling.inventory import nominees_of
+from dra_scheduling.inventory.replacements import CLOSED, is_to_go
 from dra_scheduling.model.crds.instancetypes import Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
@@ -157,6 +159,8 @@ def _backoffs(claim: NodeClaim, around: NodeClaimSurroundings) -> Iterator[str]:
 
 
 def _disruption(claim: NodeClaim) -> Iterator[str]:
+    if not is_to_go(claim) and (closed := record_of(claim, CLOSED)) is not None:
+        yield f"Closed: {closed.reason}: {closed.message}"
     for kind in (life_cycle.DISRUPTION_REASON, life_cycle.DRIFTED, life_cycle.CONSOLIDATABLE):
         said = claim.condition(kind)
         if said is not None and said.is_true:

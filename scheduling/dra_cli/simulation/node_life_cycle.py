@@ -15,6 +15,7 @@ from dra_scheduling.disruption import (
     AbandonDecision,
     Close,
     Create,
+    MarkClosed,
     MarkNodeClaim,
     Remove,
     Reopen,
@@ -23,7 +24,7 @@ from dra_scheduling.disruption import (
     Uncordon,
 )
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
-from dra_scheduling.inventory.replacements import DISRUPTION
+from dra_scheduling.inventory.replacements import CLOSED, DISRUPTION
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
@@ -122,6 +123,8 @@ class SimulatedNodes:
                     self._api.put(claim)
                 case MarkNodeClaim(claim=claim, record=record):
                     self._annotate(claim, {DISRUPTION: record.text})
+                case MarkClosed(claim=claim, record=closed):
+                    self._annotate(claim, {CLOSED: closed.text if closed else ""})
                 case AbandonDecision(claim=claim, retry_after=until):
                     self._annotate(claim, {DISRUPTION: "", RETRY_AFTER: until})
                 case Remove(claim=claim):

@@ -1,4 +1,4 @@
-"""The annotations that link a disrupted NodeClaim and its replacement."""
+"""The annotations that say why a NodeClaim is to go, and link it with its replacement."""
 
 from msgspec.structs import replace
 
@@ -7,6 +7,8 @@ from dra_scheduling.model.pods import CORDON_TAINT, Node
 
 DISRUPTION = "dra-scheduler.dev/disruption"
 """On a NodeClaim that is to go, until it is deleted or the decision is given up: why, since when, and what comes."""
+CLOSED = "dra-scheduler.dev/closed"
+"""On an expired or drifted NodeClaim whose node takes no new pods and waits for its jobs: why, and since when."""
 REPLACES = "dra-scheduler.dev/replaces"
 """On a NodeClaim that stands in for others: what it was decided for, with their names."""
 OVER_LIMITS = "dra-scheduler.dev/over-limits"

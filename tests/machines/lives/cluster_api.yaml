@@ -63,16 +63,16 @@ lives:
         drifts: true
         conditions: {Drifted: "^True TemplateChanged: .*-new"}
         expect: {images: [old]}
-      # The replacement is there before the pod is evicted.
+      # A bare pod is a job, so its node only closes, and the next pod gets a new one.
       - pool: {disruption: {budgets: [{nodes: "100%"}]}}
-        publishes: 1
         running: [a]
-        nodeclaims: 2
+        nodeclaims: 1
         drifts: true
-        expect: {images: [new, old]}
+        events: [NodeClosed]
+        expect: {images: [old]}
         lasts: 5
-      - {nodeclaims: 1, drifts: true, expect: {images: [new]}}
-      - {pods: {b: {claim: 1}}, running: [b], nodeclaims: 1, expect: {images: [new]}, lasts: 5}
+      - {pods: {b: {claim: 1}}, running: [a, b], nodeclaims: 2, drifts: true, expect: {images: [new, old]}}
+      - {delete: [a], running: [b], nodeclaims: 1, drifts: true, expect: {images: [new]}}
       - {pool: {disruption: {consolidateAfter: 0s}}, delete: [b]}
 
   # With settings of its own, it has the role to itself.

@@ -183,14 +183,10 @@ def test_what_is_deleted_before_it_could_say_why_says_it_then() -> None:
     assert deletion_reason_step(said_so, BEFORE) is None
 
 
-def test_what_is_deleted_at_the_end_of_its_life_says_so_and_what_people_delete_says_nothing() -> None:
+def test_what_people_delete_says_nothing_even_if_it_has_expired() -> None:
     claim = a_node(claim={"expireAfter": "1h"}).claim_of("a")
-    step = deletion_reason_step(deleted(claim, "2026-01-01T01:00:00Z"), "2026-01-01T01:00:01Z")
 
-    assert step is not None
-    assert step.status.conditions[-1].message == "it has lived for 1h"
-    assert step.status.conditions[-1].reason == "Expired"
-    assert deletion_reason_step(deleted(claim, BEFORE), BEFORE) is None
+    assert deletion_reason_step(deleted(claim, "2026-01-01T02:00:00Z"), "2026-01-01T02:00:01Z") is None
 
 
 def test_what_is_said_stays_once_the_pool_is_gone() -> None:

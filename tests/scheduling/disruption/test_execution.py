@@ -299,14 +299,17 @@ def test_a_replacement_whose_companions_were_never_made_goes_again() -> None:
     assert (early, api.taken[1:]) == (["create pool/new"], ["remove pool/new"])
 
 
-def test_an_expired_node_goes_whatever_its_pods_and_budgets_say() -> None:
+def test_an_expired_node_of_a_service_goes_whatever_its_pods_and_budgets_say() -> None:
     fleet = Fleet(disruption={"budgets": [{"nodes": "0"}]})
     fleet.node("a", claim={"expireAfter": "23h"})
     fleet.pod("one", "a", notes={"karpenter.sh/do-not-disrupt": "true"})
 
-    steps = Api(fleet).steps()
+    api = Api(fleet)
+    api.take(api.steps())
+    api.take(api.steps())
 
-    assert [(type(step), step.reason) for step in steps if isinstance(step, Remove)] == [(Remove, "Expired")]
+    assert api.taken == ["mark pool/a", "close a"]
+    assert [(type(step), step.reason) for step in api.steps()] == [(Remove, "Expired")]
 
 
 def test_a_taint_that_nobody_needs_any_more_is_taken_off() -> None:

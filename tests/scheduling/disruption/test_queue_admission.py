@@ -90,6 +90,24 @@ def test_drift_asks_the_queue(quota, goes):
     assert (next_decision(DisruptionView(fleet.cluster), WhatIfOptions(now=NOW)) is not None) == goes
 
 
+@pytest.mark.parametrize(("quota", "steps"), [(3, ["mark", "close", "remove"]), (2, ["mark closed", "close"])])
+def test_expiry_asks_the_queue(quota, steps):
+    api = Api(three_pods(queue("team", quota)))
+    claim = api.fleet.claim_of("a")
+    api.fleet.cluster.apply(replace(claim, spec=replace(claim.spec, expire_after="1h")))
+
+    api.settle()
+
+    assert [one.rpartition(" ")[0] for one in api.taken] == steps
+
+
+def test_a_pod_that_may_not_borrow_is_not_moved_to_a_model_whose_quota_is_used_up():
+    team = queue("team", 3)
+    team["spec"]["deviceResources"] = [{"name": "old", "nodeSelector": {"model": "old"}, "quota": 1}]
+
+    assert len(stuck(three_pods(team), "a", "b")) == 2
+
+
 def test_pods_that_leave_together_count_together():
     fleet = three_pods(queue("team", 2))
     pods = [fleet.cluster.pod(ObjectKey("default", name)) for name in ("of-a", "of-b")]
@@ -119,7 +137,7 @@ def test_a_waiting_pod_that_is_ahead_in_line_would_take_the_quota(priority, is_l
 def test_a_pod_is_not_moved_to_a_model_that_its_queue_has_no_room_for(limit, is_lost):
     team = queue("team", 3)
     team["spec"]["deviceResources"] = [
-        {"name": "old", "partOf": "gpu", "nodeSelector": {"model": "old"}, "limit": limit}
+        {"name": "old", "nodeSelector": {"model": "old"}, "limit": limit}
     ]
     fleet = three_pods(team, labels=BORROWS)
 

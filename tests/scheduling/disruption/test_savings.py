@@ -205,9 +205,8 @@ def test_a_long_job_does_not_ride_on_the_saving_of_other_nodes():
     assert "claim-a" not in [one.name for one in decided(fleet)[0].claims]
 
 
-@pytest.mark.parametrize("pod", [{"owners": ()}, {"hours": 100}])
-def test_drift_asks_neither(pod):
-    fleet = oversized(**pod)
+def test_drift_does_not_weigh_the_work_of_a_pod_that_never_ends():
+    fleet = oversized(hours=100)
     fleet.pool("pool", template={"expireAfter": "1000h"})
     api = Api(fleet)
     api.take(api.begin())

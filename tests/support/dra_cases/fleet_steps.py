@@ -11,6 +11,7 @@ from dra_scheduling.disruption import (
     Close,
     Create,
     DisruptionView,
+    MarkClosed,
     MarkNodeClaim,
     Remove,
     Reopen,
@@ -21,8 +22,8 @@ from dra_scheduling.disruption import (
     next_decision,
     next_steps,
 )
-from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, annotated
-from dra_scheduling.inventory.replacements import DISRUPTION
+from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
+from dra_scheduling.inventory.replacements import CLOSED, DISRUPTION
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
@@ -64,14 +65,13 @@ class Api:
                 cluster.apply(replace(claim, metadata=replace(claim.metadata, uid=f"uid-{claim.name}")))
             case MarkNodeClaim(claim=claim, record=record):
                 self._note("mark", claim)
-                cluster.apply(annotated(cluster.inventory.claims[claim.name], {DISRUPTION: record.text}))
+                self._annotate(claim, {DISRUPTION: record.text})
+            case MarkClosed(claim=claim, record=record):
+                self._note("mark closed" if record else "mark open", claim)
+                self._annotate(claim, {CLOSED: record.text if record else ""})
             case AbandonDecision(claim=claim, retry_after=until):
                 self._note("give up", claim)
-                known = cluster.inventory.claims[claim.name]
-                notes = {key: text for key, text in known.metadata.annotations.items() if key != DISRUPTION}
-                cluster.apply(
-                    replace(known, metadata=replace(known.metadata, annotations=notes | {RETRY_AFTER: until}))
-                )
+                self._annotate(claim, {DISRUPTION: "", RETRY_AFTER: until})
             case Remove(claim=claim):
                 self._note("remove", claim)
                 cluster.remove(NodeClaim, ObjectKey("", claim.name))
@@ -82,6 +82,11 @@ class Api:
                 self.taken.append(f"{'close' if taints else 'reopen'} {name}")
                 node = cluster.nodes[name].node
                 cluster.apply(replace(node, spec=replace(node.spec, taints=taints)))
+
+    def _annotate(self, claim: NodeClaim, changes: dict[str, str]) -> None:
+        known = self.fleet.cluster.inventory.claims[claim.name]
+        notes = {key: text for key, text in (known.metadata.annotations | changes).items() if text}
+        self.fleet.cluster.apply(replace(known, metadata=replace(known.metadata, annotations=notes)))
 
     def _note(self, word: str, claim: NodeClaim) -> None:
         self.taken.append(f"{word} {claim.metadata.labels['karpenter.sh/nodepool']}/{claim.status.node_name or 'new'}")

@@ -17,9 +17,10 @@ from msgspec.structs import replace
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.held_places import charge_for, is_usable
+from dra_scheduling.cluster.held_places import charge_for
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
+from dra_scheduling.disruption.closed_nodes import keeps_place
 from dra_scheduling.gangs.lost_places import (
     former_of,
     found_place,
@@ -325,13 +326,13 @@ class HeldReplacements(LoopPart):
     def _has_place(self, hold: Hold) -> bool:
         cluster = self._cluster
         stay = (uid for uid in hold.awaited if cluster.placements.takes_room(uid) and not is_leaving(cluster, uid))
-        return hold.pod is not None and is_usable(cluster, hold.node, hold.pod) and not any(stay)
+        return keeps_place(cluster, hold) and not any(stay)
 
     def _ended(self, hold: Hold) -> None:
         if hold.kind != REPLACEMENT or not self._is_leading:
             return
         key = JobKey(*hold.beneficiary)
-        if hold.pod is not None and not is_usable(self._cluster, hold.node, hold.pod):
+        if hold.pod is not None and not keeps_place(self._cluster, hold):
             self._lose_place(hold)
         if key in self.wanting or key in self._placeless:
             self._changed.add(key)

@@ -4,9 +4,9 @@ from collections.abc import Iterable, Mapping
 
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.cycle.holds.held_moves import needless_moves
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.disruption.closed_nodes import keeps_place
 from dra_scheduling.model.crds.holds import QUOTA, Hold, upgraded
 from dra_scheduling.model.pods import Node, Pod
 
@@ -72,4 +72,4 @@ class HoldEnds(LoopPart):
         return {"holds": tuple(places), "writes_holds": self._stored.is_writing}
 
     def _end_unusable(self, holds: Iterable[Hold]) -> None:
-        self._book.end(*(one for one in holds if one.pod and not is_usable(self._cluster, one.node, one.pod)))
+        self._book.end(*(one for one in holds if one.pod and not keeps_place(self._cluster, one)))

@@ -23,7 +23,9 @@ from dra_scheduling.disruption.execution import GIVEN_UP
 from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.disruption.replacement_pods import SuccessorsState
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.holds import REPLACEMENT, Hold
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, has_taint
 from dra_scheduling.provisioning.pending_changes import VanishedPool
 
 CARRY_SECONDS = 1.0
@@ -106,6 +108,7 @@ class Disruptor(LoopPart):
         self._assumed = known.assumed
         self._is_writing = known.is_writing
         self._searched_at: float | None = None
+        cluster.holds.watchers.append(self._hold_changed)
 
     @property
     def state(self) -> DisruptState:
@@ -175,6 +178,13 @@ class Disruptor(LoopPart):
         """Take note of how long the last search took: after a long one without a decision the next one can wait."""
         if self._searched_at is not None:
             self._decides_at = self._searched_at + max(self._interval, LEAST_REST * seconds)
+
+    def _hold_changed(self, before: Hold | None, now: Hold | None) -> None:
+        """Open a closed node before the pod comes for which a place is held there."""
+        cluster = self._cluster
+        is_new = before is None and now is not None and now.kind == REPLACEMENT and not cluster.journal.is_open
+        if is_new and now and (state := cluster.nodes.get(now.node)) and has_taint(state.node, DISRUPTED_TAINT):
+            self._carries_at = 0.0
 
     @cached_property
     def _cache(self) -> NodeClaimCache:

@@ -189,8 +189,22 @@ def test_nodes_are_launched_paid_for_and_removed(replay):
     assert run["nodes"]["cost"] == pytest.approx(36 * (2 * (300 + 3600 + 600) + 300 + 3600) / HOUR, rel=0.01)
 
 
-def test_a_job_returns_on_a_new_node_when_its_own_expires(replay):
-    run = replay(table("a,0,12600,8"), [gpu_class(), machine("large", 8, 36), node_pool(expiry="150m")])
+def impatient_pool(expiry, grace):
+    pool = node_pool(expiry=expiry)
+    pool["spec"]["template"]["spec"]["terminationGracePeriod"] = grace
+    return pool
+
+
+def test_an_expired_node_waits_for_its_job_and_the_next_job_gets_a_new_one(replay):
+    cluster = [gpu_class(), machine("large", 8, 36), node_pool(expiry="30m")]
+
+    run = replay(table("a,0,3600,4", "b,2400,600,4"), cluster)
+
+    assert (run["evictions"], run["finished"], run["nodes"]["launched"]) == ([], 2, 2)
+
+
+def test_a_job_returns_on_a_new_node_when_its_own_has_waited_long_enough(replay):
+    run = replay(table("a,0,12600,8"), [gpu_class(), machine("large", 8, 36), impatient_pool("120m", "30m")])
 
     assert [(one["reason"], one["for"]) for one in run["evictions"]] == [("NodeRemoval", None)]
     assert (run["finished"], run["nodes"]["launched"], run["nodes"]["removed"]) == (1, 2, 1)
@@ -206,7 +220,7 @@ def test_an_underutilized_node_is_replaced_by_a_cheaper_one(replay):
 
 
 def test_a_job_that_never_reaches_a_checkpoint_is_given_up(replay):
-    cluster = [gpu_class(), machine("large", 1, 1), node_pool(expiry="2m")]
+    cluster = [gpu_class(), machine("large", 1, 1), impatient_pool("1m", "1m")]
 
     job = replay(table("a,0,9000,1"), cluster, "--launch-time", "1s")["jobs"]["a"]
 

@@ -21,6 +21,7 @@ from dra_scheduling.disruption import (
     AbandonDecision,
     Close,
     Create,
+    MarkClosed,
     MarkNodeClaim,
     Remove,
     Reopen,
@@ -29,7 +30,7 @@ from dra_scheduling.disruption import (
     Uncordon,
 )
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
-from dra_scheduling.inventory.replacements import DISRUPTION, OVER_LIMITS, REPLACES
+from dra_scheduling.inventory.replacements import CLOSED, DISRUPTION, OVER_LIMITS, REPLACES
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
@@ -37,6 +38,8 @@ from dra_scheduling.wire import key_of, write, write_value
 
 DISRUPTING = "Disrupting"
 DISRUPTED = "Disrupted"
+NODE_CLOSED = "NodeClosed"
+NODE_REOPENED = "NodeReopened"
 GIVEN_UP = "DisruptionGivenUp"
 UNCONSOLIDATABLE = "Unconsolidatable"
 
@@ -91,6 +94,9 @@ class DisruptionWriter(QueuedWriter):
             case MarkNodeClaim(claim=claim, record=record, notice=notice):
                 await self._annotate(claim, {DISRUPTION: record.text})
                 self.recorder.report(normal(claim, DISRUPTING, f"Node {notice}"))
+            case MarkClosed(claim=claim, record=closed, notice=notice):
+                await self._annotate(claim, {CLOSED: closed.text if closed else None})
+                self.recorder.report(normal(claim, NODE_CLOSED if closed else NODE_REOPENED, f"Node {notice}"))
             case AbandonDecision(claim=claim, retry_after=until, notice=notice):
                 await self._annotate(claim, {DISRUPTION: None, RETRY_AFTER: until})
                 self.recorder.report(warning(claim, GIVEN_UP, f"Node stays after all: {notice}"))
@@ -99,10 +105,8 @@ class DisruptionWriter(QueuedWriter):
                 self.recorder.report(normal(claim, DISRUPTED, f"Node is deleted ({reason}): {notice}"))
             case Stay(claim=claim, notice=notice):
                 self.recorder.report(normal(claim, UNCONSOLIDATABLE, f"Node stays: {notice}"))
-            case Close(node=node, uid=uid):
-                await self._taint(node, uid, is_closed=True)
-            case Reopen(node=node, uid=uid):
-                await self._taint(node, uid, is_closed=False)
+            case Close(node=node, uid=uid) | Reopen(node=node, uid=uid):
+                await self._taint(node, uid, is_closed=isinstance(step, Close))
             case Uncordon(node=node, uid=uid):
                 await self._uncordon(node, uid)
         _log.debug("step", step=type(step).__name__)
