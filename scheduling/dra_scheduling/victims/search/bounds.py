@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_scheduling.basics.mappings import plus
+from dra_scheduling.basics.mappings import plus, summed
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.extended_resources.resource_names import is_extended_name
@@ -19,7 +19,7 @@ from dra_scheduling.fit.rules import refusals
 from dra_scheduling.gangs.node_counts import DEVICES, DRA_GONE, PLUGIN_GONE, NodeCounter, NodeCounts, pods_within
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.victims.occupants import Occupant, Occupants
-from dra_scheduling.victims.search.device_gaps import DeviceGaps
+from dra_scheduling.victims.search.device_gaps import Bundle, DeviceGaps
 
 NOT_HELPFUL = Refusal(
     reason="PreemptionNotHelpful", message="Preemption is not helpful for scheduling", wake=ClusterEvent.NODE
@@ -173,12 +173,19 @@ class RoomBound:
                 found[name] = lacking
         return found
 
-    def short_on(self, node: str, candidates: Iterable[Occupant]) -> list[str]:
+    def short_on(self, node: str, candidates: Collection[Occupant]) -> list[str]:
         """Return the resources that the node lacks for as many pods as would fit without the candidates."""
-        need, free = self._rooms[node].need, self._free[node]
-        gains = sum_of([one.gain for one in candidates])
-        most = min(self.count, pods_within(need, {name: free[name] + gains.get(name, 0) for name in need}))
-        return [name for name, each in need.items() if free[name] < each * most]
+        self.release(candidates)
+        most = self.slots and self._slots[node]
+        self.restore(candidates)
+        return [name for name, each in self._rooms[node].need.items() if self._free[node][name] < each * most]
+
+    def bundles[Member](self, node: str, pods: Mapping[Member, Iterable[Occupant]]) -> list[Bundle[Member]]:
+        """Return the victims, which have these pods on the node, in sets that free a device only together."""
+        if node not in self.gaps:
+            return [Bundle((one,)) for one in pods]
+        gains = {one: summed(map(self.gap_gain, some)) for one, some in pods.items()}
+        return self.gaps[node].bundles(gains, self._freed[node])
 
     def open_gaps(self) -> list[dict[str, int]]:
         """Return, if the only node lacks a device, what each of its devices still lacks."""

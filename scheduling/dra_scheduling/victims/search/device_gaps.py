@@ -3,10 +3,11 @@
 Such devices cannot be counted: two victims on different cards free no whole card.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Hashable, Iterator, Mapping
 from math import inf
 from typing import NamedTuple
 
+from dra_scheduling.basics.mappings import grouped, grouped_by, plus, summed
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
@@ -46,6 +47,13 @@ class Gap(NamedTuple):
         return {name: rest for name, amount in wanted if (rest := amount - freed.get(name, 0)) > 0}
 
 
+class Bundle[Member](NamedTuple):
+    """Victims that free a device only together, such as the shares of one card. What it `frees` is only compared."""
+
+    members: tuple[Member, ...]
+    frees: Hashable = 0
+
+
 class DeviceGaps:
     """The gaps of the devices that a pod could use on one node. They are valid until the node changes."""
 
@@ -82,6 +90,29 @@ class DeviceGaps:
                     gain[self._names[name]] = gain.get(name, 0) + amount
             self._gains[occupant] = gain
         return self._gains[occupant]
+
+    def bundles[Member](self, gains: Mapping[Member, Amounts], freed: Amounts) -> list[Bundle[Member]]:
+        """Return the victims with these gains in bundles, in the order of each bundle's last one.
+
+        A bundle that has its devices to itself frees a number of them, so that it equals those on other cards.
+        """
+        total, users = summed((freed, *gains.values())), grouped((name, one) for one in gains for name in gains[one])
+        before = {at: now for at, gap in enumerate(self.gaps) if (now := gap.served(freed)) < gap.served(total)}
+        in_way = {at: {one for name in self.gaps[at].lacking for one in users.get(name, ())} for at in before}
+        opened = grouped((one, at) for at in in_way for one in in_way[at])
+
+        def needed_for(member: Member) -> Hashable:
+            rest, gaps = plus(total, gains[member], -1), opened.get(member, ())
+            is_needed = gaps and all(self.gaps[at].served(rest) <= before[at] for at in gaps)
+            return frozenset(gaps) if is_needed else member
+
+        def bundle(members: tuple[Member, ...]) -> Bundle[Member]:
+            gaps = opened.get(members[0], ())
+            if all(in_way[at].issubset(members) for at in gaps):
+                return Bundle(members, sum(self.gaps[at].served(total) - before[at] for at in gaps))
+            return Bundle(members, frozenset(summed(gains[one] for one in members).items()))
+
+        return [bundle(tuple(some[::-1])) for some in grouped_by(reversed([*gains]), needed_for).values()][::-1]
 
     def _used_by(self, occupant: Occupant) -> Iterator[tuple[str, int]]:
         for device in occupant.devices:

@@ -20,6 +20,7 @@ from dra_scheduling.victims.occupants import Occupant
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.search.allowances import AllowanceSearch
 from dra_scheduling.victims.search.bounds import RoomBound
+from dra_scheduling.victims.search.limit_excess import LimitExcess
 from dra_scheduling.victims.search.trials import Trials
 
 FEW_UNITS = 10
@@ -120,15 +121,24 @@ class DomainSearch:
         """Return those of the `released` units that the bounds need, after putting back the others."""
         return self._needed(units, lambda: self.is_met)
 
-    def within(self, allowances: AllowanceSearch, units: Sequence[Unit], known: Cost | None) -> list[Unit]:
-        """Return a set that meets the bounds within the allowances, and costs less than `known`; else nothing."""
+    def within(
+        self, allowances: AllowanceSearch, units: Sequence[Unit], known: Cost | None, excesses: Iterable[LimitExcess]
+    ) -> list[Unit]:
+        """Return a set within the allowances that meets bounds and limits, and costs less than `known`; or nothing."""
         self._count_only(unit for unit in units if unit.tier == FREE)
         # The largest class of pods has the fewest choices. All pods together are counted by the smallest.
         for bound in (*self._bounds[1:], self._bounds[0]):
             if (added := allowances.added_to([unit for unit in units if unit in self._counted], bound, known)) is None:
                 return []
             self._count_only((*self._counted, *added))
-        return self.pruned(units)
+        chosen = self.pruned(units)
+        for excess in excesses:
+            if (added := allowances.below_limit(chosen, excess, known)) is None:
+                return []
+            # A terminating pod counts against the limit until it is gone, on whichever node.
+            kept = {*chosen, *added}
+            chosen = [unit for unit in units if unit in kept or (unit.tier == FREE and excess.counts(unit))]
+        return chosen
 
     def shrink(self, found: Solution) -> Solution:
         """Return the solution without the units that it does not need. The end of the steps does not stop this."""

@@ -13,7 +13,7 @@ arrangement of a gang might need fewer.
 from bisect import bisect_left
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from functools import partial
+from functools import cached_property, partial
 from itertools import islice
 from math import inf
 
@@ -47,6 +47,7 @@ from dra_scheduling.victims.search.bounds import NOT_HELPFUL
 from dra_scheduling.victims.search.budget_rule import BudgetRule
 from dra_scheduling.victims.search.candidates import FEW_NODES, Candidates, Domain
 from dra_scheduling.victims.search.domain_search import FEW_UNITS, DomainSearch, Solution
+from dra_scheduling.victims.search.limit_excess import LimitExcess, limit_excesses
 from dra_scheduling.victims.search.move_room import MoveRoom
 from dra_scheduling.victims.search.shortlist import Shortlist
 from dra_scheduling.victims.search.trials import Trials
@@ -417,6 +418,10 @@ class VictimSearch:
         is_owed = bool(reclaim_of(self._rights)) and self._preemptor.is_within_quota(self._occupants.cluster)
         return is_owed or not self._rights.has_moves
 
+    @cached_property
+    def _excesses(self) -> list[LimitExcess]:
+        return limit_excesses(self._occupants.cluster, self._preemptor)
+
     def _within_allowances(
         self, search: DomainSearch, units: list[Unit], found: Victims | Refusal
     ) -> Victims | Refusal:
@@ -432,7 +437,7 @@ class VictimSearch:
         known = found.cost if isinstance(found, Victims) else None
         if not allowances.is_binding and (known is not None or self._rights.has_moves):
             return found
-        chosen = search.within(allowances, units, known)
+        chosen = search.within(allowances, units, known, self._excesses)
         if chosen and (other := self._within(search, chosen)) and (known is None or other.cost < known):
             return other
         self._gave_up |= known is None and (bool(chosen) or self._rights.has_moves or not allowances.is_exhaustive)
@@ -544,7 +549,8 @@ class VictimSearch:
         sets = search.subsets(units, known)
         priced = [(cost_of(one, self._now, len(self._budgets.violations(occupants_of(one)))), one) for one in sets]
         priced.sort(key=lambda pair: pair[0])
-        found = self._first_of(search, (one for cost, one in priced if known is None or cost.major < known.major))
+        cheaper = (one for cost, one in priced if known is None or cost.major < known.major)
+        found = self._first_of(search, (one for one in cheaper if not any(its.without(one) for its in self._excesses)))
         # Room for moved pods can add victims to a set that was cheaper.
         return found if found and (known is None or found.cost < known) else None
 

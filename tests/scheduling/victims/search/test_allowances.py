@@ -6,8 +6,9 @@ from random import Random
 
 import pytest
 
-from dra_builders.gpu_worlds import NOW
-from dra_cases.gpu_clusters import objects_of
+from dra_builders import nvidia
+from dra_builders.gpu_worlds import GPU_CLASS, NOW
+from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.jobs_within_quota import jobs_within_quota
@@ -17,6 +18,7 @@ from dra_scheduling.victims import actions
 from dra_scheduling.victims.search import allowances
 from dra_scheduling.victims.search.domain_search import DomainSearch
 from dra_scheduling.victims.settings import EvictionSettings
+from dra_scheduling.wire import read
 
 SETTINGS = SchedulerSettings(eviction=EvictionSettings(consolidation=False))
 
@@ -75,6 +77,69 @@ def test_no_queue_falls_below_its_quota_if_dearer_nodes_avoid_that():
         world["pods"][f"n3-{place}"] |= {"group": "train"}
 
     assert emptied(world) == ["n1", "n2"]
+
+
+@pytest.mark.parametrize("is_ending", [False, True])
+def test_a_department_at_its_limit_gives_what_the_job_takes_wherever_the_room_is_made(is_ending):
+    nodes = ["bbcc", "bbbb", "cccc", "dddd", "dddd", "eeex", "eeex", "fffx", "fxxx"]
+    teams = {name: {"quota": quota, "parent": "lab"} for name, quota in {"a": 8, "d": 7, "e": 2, "f": 0}.items()}
+    world = world_of(nodes, {"lab": {"quota": 18, "limit": 18}, **teams, "b": 2, "c": 2, "x": 6}, 2)
+    world["groups"]["train"] = {"min": 8, "queue": "d"}
+    for name in (f"n{node}-{place}" for node in (3, 4) for place in range(4)):
+        world["pods"][name] |= {"group": "train", "started": 60}
+    world["pods"]["n8-0"] |= {"deleting": is_ending}
+
+    lost = Counter(world["pods"][name]["queue"] for name in played(world).victims)
+
+    assert lost == {"b": 4, "c": 4, "e": 4, "f": 4 - is_ending}
+
+
+def quarters(count):
+    return nvidia.share(f"{int(nvidia.SHARED_MEMORY.removesuffix('Mi')) // 4 * count}Mi")
+
+
+def shared_cards(cards, borrowed, request):
+    """Return nodes whose cards have a quarter for each letter, of that queue, and a gang of two that asks for more."""
+    pods, asked = {}, quarters(1)
+    for card, queues in enumerate(cards):
+        node = f"n{card // 8}"
+        has = [{"device": f"{nvidia.DRIVER}/{node}/gpu-{card % 8}", "takes": asked["takes"]}]
+        for name, queue in ((f"card{card}-{place}", queue) for place, queue in enumerate(queues)):
+            claim = {"requests": [asked], "has": has, "users": [name]}
+            pods[name] = {"runs": node, "queue": queue, "started": 600 * (card + 1), "wants": claim}
+    quotas = {queue: count / 4 - (borrowed + 0.01) * (queue != "x") for queue, count in Counter("".join(cards)).items()}
+    return {
+        "nodes": {pod["runs"]: {"cpu": 64} for pod in pods.values()},
+        "quotas": {"a": 2 * borrowed, **quotas},
+        "groups": {"g": {"min": 2, "queue": "a"}},
+        "pods": {**pods, "h": {"group": "g", "count": 2, "wants": {"requests": [request]}}},
+    }
+
+
+def cards_of_victims(world):
+    published = [*nvidia.device_classes(), *(one for node in world["nodes"] for one in nvidia.shared(node))]
+    found = VictimWorld([*map(read, published), *objects(world)], SETTINGS)
+    found.run()
+    return Counter(name.partition("-")[0] for name in found.victims)
+
+
+@pytest.mark.parametrize("elastic", ["", "b", "bc"])
+def test_the_shares_of_a_card_go_together_among_any_number_of_others(elastic):
+    world = shared_cards(["bbcc", "bbbb", "cccc", *["bbcx"] * 5], 1, {"name": "r", "class": GPU_CLASS})
+    for queue in elastic:
+        world["groups"][queue] = {"min": 1, "queue": queue}
+        for pod in (one for one in world["pods"].values() if one.get("queue") == queue):
+            pod["group"] = queue
+
+    assert cards_of_victims(world) == {"card1": 4, "card2": 4}
+
+
+def test_a_few_shares_are_found_on_a_node_with_thousands_of_sets():
+    world = shared_cards(["bcxx", *["cccx"] * 6, "bbbx", *["cccx"] * 8], 0.5, quarters(2))
+
+    found = cards_of_victims(world)
+
+    assert (found["card7"], found.total()) == (2, 4)
 
 
 @pytest.mark.parametrize("seed", range(40))
