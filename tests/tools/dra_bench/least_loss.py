@@ -11,7 +11,7 @@ from dra_histories.checker.promise.wrongful import Loss
 WORLDS = 1000
 SAY_EVERY = 100
 AS_GOOD = 1.01
-COLUMNS = ("reclaims", "count", "within 1 % of the least, %", "median", "p95", "in sum")
+COLUMNS = ("reclaims", "count", "within 1 % of the least, %", "median", "p95", "in sum", "passed on, % of ours")
 
 
 class Reclaim(NamedTuple):
@@ -52,4 +52,6 @@ def table(results: Sequence[Reclaim]) -> Table:
 
 def _row(name: str, losses: Sequence[Loss]) -> tuple[str, ...]:
     as_good = sum(one.ours <= AS_GOOD * one.least for one in losses)
-    return name, str(len(losses)), f"{100 * as_good / len(losses):.0f}", *(f"{one:.2f}" for one in ratios(losses))
+    passed_on = sum(one.passed_on for one in losses) / sum(one.ours for one in losses)
+    figures = (f"{one:.2f}" for one in ratios(losses))
+    return name, str(len(losses)), f"{100 * as_good / len(losses):.0f}", *figures, f"{100 * passed_on:.0f}"

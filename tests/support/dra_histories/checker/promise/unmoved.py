@@ -10,6 +10,7 @@ from dra_histories.checker.books import NON_PREEMPTIBLE, Books, Gang, Member, gp
 from dra_histories.checker.promise.borrowed import Pods
 from dra_histories.checker.promise.grants import Grants
 from dra_histories.checker.promise.late import Lateness, may_evict
+from dra_histories.checker.promise.losses import Losses
 from dra_histories.checker.promise.quotas import Quotas, is_placeholder
 from dra_histories.checker.promise.reader import Faults, Promise
 from dra_histories.checker.promise.room import Room, ties
@@ -103,7 +104,7 @@ class PromiseWithMoves(Promise):
     def __init__(self, losses: list[Loss] | None = None) -> None:
         """Each reclaim is compared with the best plan and added to `losses`, if there is such a list."""
         super().__init__()
-        self._lateness, self._losses = Unmoved(self.books, self._grants), losses
+        self._lateness, self._losses = Unmoved(self.books, self._grants), None if losses is None else Losses(losses)
 
     def _faults(self, wrongs: Wrongs, evicted: list[ev.Evicted]) -> Faults:
         yield from wrongs.faults()
@@ -111,7 +112,7 @@ class PromiseWithMoves(Promise):
             # The checker's fair shares do not know the remainder.
             yield from unfair_reclaims(self.books, evicted)
         if self._losses is not None:
-            self._losses += filter(None, (one.loss() for one in wrongs.decisions))
+            self._losses.add(wrongs)
 
 
 def _has_run_time(books: Books, gang: Gang) -> bool:

@@ -40,11 +40,15 @@ MOST_WAYS = 100
 
 
 class Loss(NamedTuple):
-    """The GPU-seconds that a reclaim for so many pods has lost, and the least that would have done."""
+    """The GPU-seconds that a reclaim for so many pods has lost, and the least that would have done.
+
+    A part of `ours` may be `passed_on`: lost by the victims of its victims' replacements, and by theirs in turn.
+    """
 
     pods: int
     ours: float
     least: float
+    passed_on: float = 0.0
 
 
 class Fall(NamedTuple):
@@ -301,6 +305,11 @@ class Decision:
         if fallen := self._fallen:
             terms = Terms(keep_quotas=True, spared=lambda pod: self._would_pass_on(pod, fallen))
             yield "quota", f"{names(fallen)} leave a queue below its quota", terms
+
+    @property
+    def unmoved(self) -> list[Member]:
+        """The victims that are given no other place."""
+        return [one for one in self._victims if one not in self._wrongs.moved]
 
     def loss(self) -> Loss | None:
         """Compare a plain reclaim with the cheapest that keeps quotas and services as well as it does."""
