@@ -1,6 +1,6 @@
 """A NodePool is over its limits, by a replacement or because they were lowered, or its budget forbids a merge.
 
-A pod that would not come back keeps its machine.
+A pod that would not come back keeps its machine, and a drifted one waits for its jobs.
 """
 
 from asyncio import sleep
@@ -33,6 +33,12 @@ def pool_site(machines: int) -> SmallSite:
     return site
 
 
+def movable(site: SmallSite) -> Json:
+    """Return the metadata of a pod that never ends, and that is replaced."""
+    site.server.put(app := manifest("v1", "ReplicationController", "app", {"namespace": "default"}))
+    return {"ownerReferences": [reference(app)], "labels": {"dra-scheduler.dev/serves": "false"}}
+
+
 def edit_pool(site: SmallSite, spec: Json) -> None:
     site.server.call("PATCH", site.server.path_of(node_pool(1)), {"spec": spec}, MERGE_PATCH)
 
@@ -52,7 +58,7 @@ def excess_now(site: SmallSite) -> str:
 @pytest.mark.parametrize("is_protected", [False, True])
 def test_no_other_scheduler_can_use_a_replacement_over_the_limit_so_that_it_can_go(*, is_protected: bool) -> None:
     async def story(site: SmallSite) -> None:
-        site.add_pod("p")
+        site.put_pod("p", 1, 0, movable(site), {})
         await sleep(30)
         (old,) = machines(site)
         seen: list[Json] = []
@@ -77,7 +83,7 @@ def test_no_other_scheduler_can_use_a_replacement_over_the_limit_so_that_it_can_
 
 def test_a_replacement_is_opened_once_the_old_node_goes() -> None:
     async def story(site: SmallSite) -> None:
-        site.add_pod("p")
+        site.put_pod("p", 1, 0, movable(site), {})
         await sleep(30)
         (old,) = machines(site)
         reasons: set[str] = set()
@@ -89,6 +95,58 @@ def test_a_replacement_is_opened_once_the_old_node_goes() -> None:
         assert not new["spec"].get("unschedulable")
         assert OVER_LIMITS not in new["metadata"].get("annotations", {})
         assert reasons == {"", "NodesLeaving"}
+
+    pool_site(1).run(story)
+
+
+def closed_machines(site: SmallSite) -> list[str]:
+    return [name for name, one in machines(site).items() if one["spec"].get("taints")]
+
+
+def test_a_drifted_machine_stays_closed_across_a_restart_and_goes_after_its_job() -> None:
+    async def story(site: SmallSite) -> None:
+        site.add_pod("first")
+        await sleep(30)
+        (old,) = machines(site)
+        edit_pool(site, {"template": DRIFT})
+        await sleep(30)
+        site.replicas[0].kill()
+        site.replicas[0].start()
+        site.add_pod("second")
+        await sleep(120)
+        assert (site.bound(), closed_machines(site), len(machines(site))) == ({"first", "second"}, [old], 2)
+        (said,) = (one["message"] for one in site.server.objects("events").values() if one["reason"] == "NodeClosed")
+        assert said.endswith("(Drifted): the template of NodePool pool has changed; it goes once its jobs have ended")
+
+        site.remove_pod("first")
+        await sleep(60)
+        assert (site.bound(), old in machines(site)) == ({"second"}, False)
+
+    pool_site(2).run(story)
+
+
+def test_a_closed_machine_takes_the_member_that_its_gang_has_lost_and_no_later_pod() -> None:
+    async def story(site: SmallSite) -> None:
+        group = manifest("scheduling.run.ai/v2alpha2", "PodGroup", "gang", {"namespace": "default"})
+        site.server.put(group | {"spec": {"minMember": 2}})
+        owner = {"apiVersion": "example.com/v1", "kind": "Trainer", "name": "train", "uid": "train", "controller": True}
+        member = {"annotations": {"pod-group-name": "gang"}, "ownerReferences": [owner]}
+        for name in ("stays", "leaves"):
+            site.put_pod(name, 1, 0, member, {})
+        await sleep(30)
+        edit_pool(site, {"template": DRIFT})
+        await sleep(30)
+        assert (site.bound(), len(closed_machines(site))) == ({"stays", "leaves"}, 1)
+
+        site.remove_pod("leaves")
+        await sleep(1)
+        site.put_pod("next", 1, 0, member, {})
+        await sleep(2)
+        assert site.bound() == {"stays", "next"}
+        await sleep(15)
+        site.add_pod("later")
+        await sleep(30)
+        assert (site.bound(), len(closed_machines(site))) == ({"stays", "next"}, 1)
 
     pool_site(1).run(story)
 
@@ -131,13 +189,12 @@ def test_small_nodes_become_one_once_the_budget_allows_it(restart_after) -> None
     pool["spec"]["disruption"]["budgets"] = [{"nodes": "10%"}]
     for one in (priced_type("one", 1, "2"), pool):
         site.server.put(one)
-    site.server.put(app := manifest("v1", "ReplicationController", "app", {"namespace": "default"}))
-    movable = {"ownerReferences": [reference(app)], "labels": {"dra-scheduler.dev/serves": "false"}}
+    of_app = movable(site)
 
     async def story(site: SmallSite) -> None:
         names = {f"p{number}" for number in range(SMALL)}
         for name in sorted(names):
-            site.put_pod(name, 1, 0, movable, {})
+            site.put_pod(name, 1, 0, of_app, {})
         await sleep(20)
         site.server.put(priced_type("eight", 8, "10"))
         await sleep(60)
@@ -155,7 +212,7 @@ def test_small_nodes_become_one_once_the_budget_allows_it(restart_after) -> None
                 site.replicas[0].start()
             for name in sorted(names - replaced - {name for _, name in site.server.objects("pods")}):
                 replaced.add(name)
-                site.put_pod(f"{name}-next", 1, 0, movable, {})
+                site.put_pod(f"{name}-next", 1, 0, of_app, {})
         assert (site.bound(), types_of(site)) == ({f"{name}-next" for name in names}, ["eight"])
 
     site.run(story)

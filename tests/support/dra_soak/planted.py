@@ -301,7 +301,7 @@ PLANTED = {
         FIRST_WITH_GUESTS,
     ),
     "consolidated-bare-pod": Plant(
-        "every pod is taken to come back", {"dra_scheduling.disruption.savings.return_risk": _nothing}
+        "every pod is taken to come back", {"dra_scheduling.cluster.restarts.return_risk": _nothing}
     ),
     "unrefused-fraction": Plant(
         "no fraction under Kueue is refused",
