@@ -143,7 +143,7 @@ class EvictionAttempt:
             elif isinstance(error, BudgetError) or _is_running(await self._read(victim)):
                 raise
         if progress.pod is not None:
-            self._ports.report.evicted(progress.request, progress.pod, pod, self._promise.reason_for(victim))
+            self._ports.report.evicted(progress.request, progress.pod, pod, self._promise.cause_of(victim))
 
     async def _read(self, victim: Victim) -> Pod | None:
         pod = await read_pod(self._ports.pods, victim.key)

@@ -1,6 +1,7 @@
 """The guides on running jobs: their sentences about the examples hold. test_examples.py runs their commands."""
 
 import json
+import re
 import signal
 
 import pytest
@@ -11,6 +12,7 @@ from dra_cases.command import dra, findings
 from dra_cases.played_services import cluster as full_cluster
 from dra_cases.played_services import deployment
 from dra_docs import blocks, saved_files, text_of
+from dra_scheduling.model.eviction_causes import MEANINGS, WITHIN_QUOTA
 
 NAMES = ("first-job", "devices", "fractions", "workloads", "gangs", "serving", "waiting", "preemption")
 FIRST_JOB, DEVICES, _, WORKLOADS, GANGS, SERVING, WAITING, EVICTION = (f"docs/use/{one}.md" for one in NAMES)
@@ -221,3 +223,11 @@ def test_a_claim_that_requires_one_pcie_root_waits_for_devices_that_name_it() ->
     rooted = plain.replace("attributes: {", "attributes: {resource.kubernetes.io/pcieRoot: {string: pci0}, ")
 
     assert [len(nodes([*yaml.safe_load_all(one), close, pod])) for one in (plain, rooted)] == [0, 1]
+
+
+def test_the_page_on_eviction_lists_the_causes_within_quota_as_the_code_does() -> None:
+    section = text_of(EVICTION).partition("## Know what can evict a job within its quota")[2].partition("\n## ")[0]
+
+    assert re.findall(r"^\| `(\w+)` \| (.+?) \|", section, re.MULTILINE) == [
+        (one, MEANINGS[one]) for one in WITHIN_QUOTA
+    ]

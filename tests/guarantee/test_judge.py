@@ -83,7 +83,7 @@ SHARED = [SECOND, A._replace(quota=1), B._replace(quota=1), *running("own", "a",
 ONE_MORE = [*running("x", "", 3, on="m", is_rivals=True), *waiting("new", "a", 1)]
 PLACE, GIB_56 = ev.Place("n", "b", 1, cpus=1, memory=200), {"cpus": 1, "memory": 56}
 ONE_GPU = waiting("new", "a", 1)
-DRAINED = [SECOND, A._replace(quota=4), B._replace(quota=4), *LENT, SECOND._replace(is_cordoned=True)]
+DRAINED = [*FOUR, *running("old", "b", 1, 1, 1, 1, comes_back=True), SECOND._replace(is_cordoned=True)]
 BESIDE_A_SERVICE = [*FOUR, *running("old", "b", 1, 1, 1, 1, serves=True), SECOND._replace(is_cordoned=True)]
 
 
@@ -376,6 +376,7 @@ RIGHT = {
         *waiting("new", "a", 1, model="l4"),
     ],
     "no service pays for another with its quota": [*BESIDE_A_SERVICE, *waiting("new", "a", 2, serves=True)],
+    "a service takes no pods that would be lost": [*ONE_NODE_LEFT, *waiting("new", "a", 2, serves=True)],
     "a batch job waits for a drained node": [*DRAINED, *NEW],
     "a borrower holds back its queue, which alone is in its way": [*BORROWER, *waiting("new", "a", 1)],
     "the safe number of replicas stays": [*spread(), *evicting("old0", "old2")],

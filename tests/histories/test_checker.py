@@ -216,7 +216,7 @@ def beside_tainted(size):
 
 def after_drain(**terms):
     """Queue a has all of its quota, and that of b was on a node that is cordoned."""
-    pods = (event for name in "vwxy" for event in running(name, queue="a"))
+    pods = (event for name in "vwxy" for event in running(name, queue="a", comes_back=True))
     node = ev.NodeSet("m", 4, is_cordoned=True)
     return [A._replace(quota=4), B._replace(quota=4), node, *pods, *pending("p", queue="b", **terms)]
 

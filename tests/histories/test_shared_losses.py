@@ -16,14 +16,17 @@ BORROWER = Plan(
 DRAIN = Plan(
     NODES,
     (ev.QueueSet("a", 4), ev.QueueSet("b", 4)),
-    (Wish("train", "Gang", "a", gpus=2, size=2), Wish("chat", "Deployment", "b")),
+    (Wish("train", "Job", "a", gpus=2, size=2, ignores_disruptions=True), Wish("chat", "Deployment", "b")),
     (Step(0, "drain", "n1"), Step(10, "submit", "train"), Step(600, "submit", "chat"), Step(1800, "restart")),
 )
+OF_A_GANG = DRAIN._replace(wishes=(DRAIN.wishes[0]._replace(kind="Gang"), DRAIN.wishes[1]))
 WITH_POOL = DRAIN._replace(machines=1)
 
 
 @pytest.mark.parametrize(
-    ("plan", "victims"), [(BORROWER, 0), (DRAIN, 2), (WITH_POOL, 0)], ids=["borrower", "drain", "a new node"]
+    ("plan", "victims"),
+    [(BORROWER, 0), (DRAIN, 1), (OF_A_GANG, 0), (WITH_POOL, 0)],
+    ids=["borrower", "drain", "a gang", "a new node"],
 )
 def test_all_invariants_hold(plan, victims):
     history, found = judged(plan)

@@ -15,32 +15,26 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.mappings import move_member
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, POD_GROUP, Job, JobKey
-from dra_scheduling.jobs.ready_backoff import NEVER_READY
-from dra_scheduling.jobs.staleness import MOVED, STALE
 from dra_scheduling.model import eviction_events as events
-from dra_scheduling.model.crds.bindrequests import FAILED, PENDING, PREEMPT, BindRequest
+from dra_scheduling.model.crds.bindrequests import FAILED, PENDING, BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
-from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.events import KubernetesEvent
-from dra_scheduling.model.eviction_causes import BY_EVICTION_API, MEANINGS, EvictionCause
+from dra_scheduling.model.eviction_causes import MEANINGS, EvictionCause
 from dra_scheduling.model.eviction_events import victim_annotations
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.wire import KubernetesObject
 
 MOST_KEPT = 5_000
-DRAINED = EvictionCause.QUEUE_DRAINED.value
 REASONS = {
-    events.PREEMPTED: PREEMPT,
-    events.STALE_EVICTED: STALE,
-    events.UNREADY_EVICTED: NEVER_READY,
-    events.FAULTY_EVICTED: DEVICE_FAULT,
-    events.COLLIDING_EVICTED: EvictionCause.COLLISION.value,
-    MOVED: MOVED,
-    DRAINED: DRAINED,
+    events.PREEMPTED: EvictionCause.PREEMPT,
+    events.STALE_EVICTED: EvictionCause.STALE,
+    events.UNREADY_EVICTED: EvictionCause.NEVER_READY,
+    events.FAULTY_EVICTED: EvictionCause.DEVICE_FAULT,
+    events.COLLIDING_EVICTED: EvictionCause.COLLISION,
+    **{one.value: one for one in (EvictionCause.GANG_MOVED, EvictionCause.QUEUE_DRAINED)},
 }
 """By the reason of an Event, that of the eviction unless the message names another."""
-CALLED_API = "The Eviction API was called, as for draining a node."
 BY_CONDITION, BY_PROMISE, BY_EVENT, BY_RECORD = range(4)
 """The sources, of which a later one knows more."""
 
@@ -164,8 +158,8 @@ class EvictionHistory:
                     pod=victim.key,
                     uid=victim.uid,
                     time=request.status.last_attempt_time or self._snapshot.now,
-                    reason=promise.reason_for(victim),
-                    message=MEANINGS.get(promise.reason_for(victim), ""),
+                    reason=promise.cause_of(victim),
+                    message=promise.meaning_of(victim),
                     preemptor=request.spare_for or request.pod_key,
                     source=BY_PROMISE,
                     **_places(victim_annotations(pod) if pod else {}),
@@ -240,7 +234,7 @@ def _of_event(event: KubernetesEvent) -> Iterator[Eviction]:
     about = event.involved_object
     if about.kind != LONE_POD or event.reason not in REASONS:
         return
-    preemptor, reason = events.read_preemption(event) or ("", REASONS[event.reason])
+    preemptor, reason = events.read_preemption(event) or ("", REASONS[event.reason].value)
     yield Eviction(
         pod=ObjectKey(about.namespace or event.metadata.namespace, about.name),
         uid=about.uid,
@@ -262,7 +256,7 @@ def _of_conditions(pod: Pod, now: str) -> Iterator[Eviction]:
                 uid=pod.metadata.uid,
                 time=time_of(min(end - pod.grace_seconds, seconds_of(now))) if end else "",
                 reason=one.reason,
-                message=CALLED_API if one.reason == BY_EVICTION_API else one.message,
+                message=MEANINGS.get(one.reason, one.message),
                 source=BY_CONDITION,
                 **_places(victim_annotations(pod)),
             )

@@ -12,7 +12,8 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.restricted_nodes import is_down
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.cluster.node_gpus import NodeGpus
-from dra_scheduling.model.pods import CORDON_TAINT, Node
+from dra_scheduling.cluster.restarts import lost_pods
+from dra_scheduling.model.pods import CORDON_TAINT, Node, Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.shortage import NodeLoss, parts_of
 
@@ -71,6 +72,13 @@ class MissingNodes:
         missing = {name: amount for name, amount in missing.items() if amount > 0}
         return NodeLoss(plus(left, self._staying_on(self._devices)), missing)
 
+    def lacked_by(self, demand: Amounts) -> tuple[str, ...]:
+        """Return the nodes of the `shortage` whose lost devices are of a kind in the demand."""
+        asked = self._cluster.queues.models.judged(demand)
+        nodes = self._devices.keys() - self.guarded
+        lost = {node: plus(self._devices[node], self._staying_on((node,)), -1) for node in nodes}
+        return tuple(sorted(node for node, some in lost.items() if any(some.get(name, 0) > 0 for name in asked)))
+
     def _staying_on(self, nodes: Iterable[str]) -> Amounts:
         pods = [pod for node in nodes for pod in self._cluster.placements.pods_on(node)]
         return _sum(self._cluster.charges.freed_by(pods).values())
@@ -86,6 +94,18 @@ class MissingNodes:
             texts.append(node.ready.last_transition_time)
         window = [planned.by_node[node.name].start] if planned.is_under_way(node.name) else []
         return [*map(seconds_of, texts), *window]
+
+
+def why_quota_is_kept(cluster: Cluster, pods: Sequence[Pod], *, stops_gang: bool) -> str:
+    """Return as what these pods keep their queue's whole quota while nodes are missing; empty if they share the loss.
+
+    A service could lose its last replica, or take the place back. A pod that has no node yet loses no work.
+    """
+    if any(map(cluster.jobs.serves, pods)):
+        return "a service"
+    if stops_gang:
+        return "a gang"
+    return "pods that might not come back" if lost_pods(cluster, [pod for pod in pods if pod.spec.node_name]) else ""
 
 
 def is_within_part(cluster: Cluster, queue: str, demand: Amounts) -> bool:

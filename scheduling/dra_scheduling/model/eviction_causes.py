@@ -3,6 +3,7 @@
 Promises, EvictionRecords, Events, metrics, the command and the manual all take their words from here.
 """
 
+from collections.abc import Sequence
 from enum import StrEnum
 
 
@@ -24,10 +25,15 @@ class EvictionCause(StrEnum):
     NODE_DRAINED = "NodeDrained"
 
 
+BY_EVICTION_API = "EvictionByEvictionAPI"
+"""The reason of the condition `DisruptionTarget`, whoever has called that API. A record has it, or another reason of
+that condition, if neither this scheduler nor a drain is known to have ended the pod."""
+
+_MISSING = "missing, and another queue's service needed its part of the remaining ones."
 MEANINGS: dict[str, str] = {
-    EvictionCause.PREEMPT: "A job of higher priority, or a service within its quota, needed the room.",
-    EvictionCause.RECLAIM: "Its queue had borrowed, and another queue took back its share.",
-    EvictionCause.MISSING_NODES: "Nodes were missing, and another queue's service needed its part of the rest.",
+    EvictionCause.PREEMPT: "A job of higher priority, or a service of its own queue, needed the room.",
+    EvictionCause.RECLAIM: "No quota covered it, and another queue took back its share.",
+    EvictionCause.MISSING_NODES: f"Nodes were {_MISSING}",
     EvictionCause.CONSOLIDATE: "It fits elsewhere, and was moved to make room.",
     EvictionCause.OVERRUN: (
         "It had exceeded its queue's maxRunTime or its own estimate, and another job needed the room."
@@ -42,6 +48,7 @@ MEANINGS: dict[str, str] = {
     EvictionCause.COLLISION: "Another scheduler gave out the same room.",
     EvictionCause.QUEUE_DRAINED: "Its queue had the stopPolicy HoldAndDrain.",
     EvictionCause.NODE_DRAINED: "Its node was drained.",
+    BY_EVICTION_API: "The Eviction API was called, as by a descheduler or for draining a node.",
 }
 """What happened to the pod. Whoever decides an eviction may know more, and says that instead."""
 
@@ -60,6 +67,61 @@ WITHIN_QUOTA = (
 )
 """The only causes for which a running job loses work while its queue and all ancestors are within their quotas."""
 
-BY_EVICTION_API = "EvictionByEvictionAPI"
-"""The reason of the condition `DisruptionTarget`, whoever has called that API. A record has it, or another reason of
-that condition, if neither this scheduler nor a drain has ended the pod."""
+RISKS = {
+    EvictionCause.PREEMPT: "for a service or a higher priority in its own queue",
+    EvictionCause.CONSOLIDATE: "to move it",
+    EvictionCause.MISSING_NODES: "for another queue's service while nodes are missing",
+}
+"""What for a job may be evicted in future, by those of these causes that only a preemptible one has to fear."""
+
+
+SHOWN_NODES = 4
+
+
+class EvictionDetail(StrEnum):
+    """What only the scheduler that has chosen a victim knows about the cause. It is stored with the promise."""
+
+    BORROWED = "Borrowed"
+    PARENT_BORROWED = "ParentBorrowed"
+    MISSING_NODES = "MissingNodes"
+    PRIORITY = "Priority"
+    SERVICE = "Service"
+    CRITICAL_POD = "CriticalPod"
+
+
+DETAILS: dict[str, tuple[EvictionCause, str]] = {
+    EvictionDetail.BORROWED: (EvictionCause.RECLAIM, "Its queue had borrowed, and another queue took back its share."),
+    EvictionDetail.PARENT_BORROWED: (
+        EvictionCause.RECLAIM,
+        "A parent of its queue had borrowed, and has less quota than its children. Another queue took back its share.",
+    ),
+    EvictionDetail.MISSING_NODES: (EvictionCause.MISSING_NODES, MEANINGS[EvictionCause.MISSING_NODES]),
+    EvictionDetail.PRIORITY: (EvictionCause.PREEMPT, "A job of higher priority needed the room."),
+    EvictionDetail.SERVICE: (
+        EvictionCause.PREEMPT,
+        "A service within its queue's quota needed the room, and goes first at equal priority.",
+    ),
+    EvictionDetail.CRITICAL_POD: (EvictionCause.PREEMPT, "One of Kubernetes' critical pods needed the room."),
+}
+"""The cause and its meaning. These go before the reason of a promise, which is one word for all its victims."""
+
+REMOVALS = {
+    "Empty": "to save its cost",
+    "Underutilized": "to save its cost",
+    "Drifted": "because it had drifted from its NodePool",
+    "Expired": "because it had expired",
+}
+"""Why a node was drained, by the reason of its disruption."""
+DELETED = "because it or its NodeClaim was deleted"
+
+
+def nodes_were(nodes: Sequence[str]) -> str:
+    """Return the first few of some nodes as the subject of a sentence, with its verb."""
+    more = f" and {len(nodes) - SHOWN_NODES} more" if nodes[SHOWN_NODES:] else ""
+    return f"nodes {', '.join(nodes[:SHOWN_NODES])}{more} were" if nodes[1:] else f"node {nodes[0]} was"
+
+
+def missing_nodes_meaning(nodes: Sequence[str]) -> str:
+    """Return the meaning of `MISSING_NODES` with their names."""
+    subject = nodes_were(nodes)
+    return f"{subject[0].upper()}{subject[1:]} {_MISSING}"

@@ -29,6 +29,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.model.eviction_causes import EvictionDetail
 from dra_scheduling.queues.amounts import (
     GPU,
     INFINITE,
@@ -53,6 +54,7 @@ from dra_scheduling.queues.shortage import NodeLoss, parts_of
 
 SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | ClusterEvent.DEVICES
 _IF_ALL = "if all its pods in the way were evicted"
+_WHILE_MISSING = "while nodes are missing"
 _OF_NODES = frozenset(NODE_RESOURCES)
 
 
@@ -89,7 +91,8 @@ class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
     is_cpu_job: bool = False
     """Whether no pod of their job has devices."""
     priority: int = 0
-    serves: bool = False
+    keeps_quota: str = ""
+    """As what they keep their queue's whole quota while nodes are missing, if they do."""
 
 
 class _Position(msgspec.Struct, frozen=True):
@@ -152,13 +155,10 @@ class ReclaimRights:
         return {name: parts for name in names if leaf in (parts := parts_of(table, shortage, name))}
 
     def _kept(self, victim: VictimCharge, queue: str, deserved: Amounts) -> Amounts:
-        """Return what a queue keeps from the job: what it has `deserved`, or only its part of what is left.
-
-        Another service keeps the quota. It could lose its last replica otherwise, or take the place back.
-        """
+        """Return what a queue keeps from the job: what it has `deserved`, or only its part of what is left."""
         if queue in (doubted := self._table.tree.doubted):
             deserved = {name: amount + doubted[queue].get(name, 0) for name, amount in deserved.items()}
-        if not self._parts or victim.serves:
+        if not self._parts or victim.keeps_quota:
             return deserved
         parts = {name: some[queue] for name, some in self._parts.items() if queue in some}
         return {**deserved, **parts} if self._is_within_quota(self._pairs[victim.queue][0], parts) else deserved
@@ -168,6 +168,8 @@ class ReclaimRights:
 
         The queue may well be above its quota now, if earlier victims are `taken` or the victim's surplus goes first.
         """
+        if victim.keeps_quota and any(some.get(queue, INFINITE) < kept[name] for name, some in self._parts.items()):
+            return _refusal("WithinQuota", f"queue {queue} keeps its quota for {victim.keeps_quota} {_WHILE_MISSING}")
         is_cut = any(
             kept[name] == some.get(queue) != self._table.deserved(queue)[name] for name, some in self._parts.items()
         )
@@ -359,6 +361,14 @@ class ReclaimRights:
                 return _refusal("WithinQuota", f"queue {loser.name} would fall below its quota")
         return None
 
+    def detail(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> str:
+        """Return whether the victim's own queue has borrowed it, or only an ancestor; empty if it has no quota."""
+        at_stake, last = self._at_stake(victim), last_part(victim)
+        for level, loser in enumerate(() if self._is_unwritten(victim, at_stake) else self._after_loss(victim, taken)):
+            if any(loser.held.get(name, 0) + last.get(name, 0) > loser.deserved[name] for name in at_stake):
+                return EvictionDetail.PARENT_BORROWED if level else EvictionDetail.BORROWED
+        return ""
+
     def _after_loss(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> Iterator[_Position]:
         """Yield the `losers` without the victim and the earlier ones; none if it goes whatever they use."""
         if victim.is_cpu_job and self.protection(victim) and self.gives_way(victim, taken):
@@ -528,6 +538,13 @@ class VictimTally:
             return True
         self.write_off((victim,))
         return False
+
+    def take_explained(self, victim: VictimCharge) -> str:
+        """Count the victim as gone, and return its `detail`."""
+        detail = self._rights.detail(victim, self._taken)
+        self.write_off((victim,))
+        self.write_off((replace(victim, amounts=victim.guessed),) if victim.guessed else (), -1)
+        return detail
 
     def take_above_quota(self, victim: VictimCharge) -> Refusal | None:
         """Like `take`, but refuse a victim that causes a `shortfall`."""

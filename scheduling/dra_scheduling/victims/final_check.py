@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.collisions import Collision, Contested
+from dra_scheduling.cluster.missing_nodes import MissingNodes
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.gangs.foreign_members import is_shared
@@ -21,6 +22,7 @@ from dra_scheduling.jobs.members.readiness import has_been_ready
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, OVERRUNS, PREEMPT, RECLAIM
 from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
 from dra_scheduling.model.device_faults import DeviceFault
+from dra_scheduling.model.eviction_causes import EvictionDetail
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
@@ -40,6 +42,7 @@ from dra_scheduling.victims.search.undone_moves import UNDONE, undone_moves
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
+IS_OFF = "eviction is off"
 NOT_REPLACED = "no controller would replace it"
 NOT_AGAINST_BUDGET = "it may not be deleted against a PodDisruptionBudget"
 CLAIM_SHARED = "its claim is shared, and would keep the device"
@@ -124,7 +127,7 @@ def eviction_refusal(cluster: Cluster, eviction: Eviction, settings: EvictionSet
 def eviction_obstacle(cluster: Cluster, eviction: Eviction, settings: EvictionSettings, now: float) -> str | MassFault:
     """Return the same, but a mass fault as a value."""
     if settings.mode is EvictionMode.OFF:
-        return "eviction is off"
+        return IS_OFF
     if isinstance(eviction, OnFaultyDevice):
         return next(_of_faulty(cluster, eviction, settings, now), "")
     if isinstance(eviction, GivingWay):
@@ -133,14 +136,17 @@ def eviction_obstacle(cluster: Cluster, eviction: Eviction, settings: EvictionSe
         return next(_of_drained(cluster, eviction, settings), "")
     if isinstance(eviction, Stranded):
         return next(_of_stranded(cluster, eviction, settings, now), "")
-    return _obstacle_for_job(cluster, eviction, settings, now)
+    return why if isinstance(why := permitted_victims(cluster, eviction, settings, now), str) else ""
 
 
-def _obstacle_for_job(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, now: float) -> str:
+def permitted_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, now: float) -> Victims | str:
+    """Return the victims with the details of their causes, or why they may not be evicted."""
+    if settings.mode is EvictionMode.OFF:
+        return IS_OFF
     if missed_start(cluster, eviction.found, now):
         return "a maintenance would close the node before the victims are gone"
     with victims_staying(cluster, evicting_nominees(cluster, (one.pod for one in eviction.found.pods))):
-        return next(_of_victims(cluster, eviction, settings, now), "")
+        return next(_of_victims(cluster, eviction, settings, now), eviction.found)
 
 
 def staying_members(cluster: Cluster, job: Job) -> list[Pod]:
@@ -191,7 +197,8 @@ def _members_of(cluster: Cluster, job: Job, parts: Collection[MemberGroup], pods
     return [pod for pod in pods if cluster.jobs.leaf_of(job, pod) in leaves]
 
 
-def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, now: float) -> Iterator[str]:
+def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, now: float) -> Iterator[str | Victims]:
+    """Yield each objection, and last the victims as the rights that have passed them explain them."""
     occupants, preemptor, found = eviction.occupants, eviction.preemptor, eviction.found
     occupants.refresh(now)
     victims = [one for one in occupants.of(one.pod for one in found.pods) if not one.is_leaving]
@@ -230,6 +237,15 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
         yield from _against_budgets(eviction, rights, due, settings)
     unasked = found.later.union(one.uid for one in found.violating)
     yield from _of_budgets(cluster, (one.pod for one in running if one.uid not in unasked))
+    yield _explained(cluster, found, rights.details([unit for unit in units if unit not in moved]))
+
+
+def _explained(cluster: Cluster, found: Victims, details: Mapping[Unit, str]) -> Victims:
+    by_uid = {one.uid: str(detail) for unit, detail in details.items() for one in unit.occupants}
+    if EvictionDetail.MISSING_NODES in details.values():
+        demand = cluster.charges.demand_at(found.assignments)
+        found = replace(found, missing_nodes=MissingNodes(cluster).lacked_by(demand))
+    return replace(found, details=by_uid)
 
 
 def _against_budgets(eviction: ForJob, rights: Rights, units: list[Unit], settings: EvictionSettings) -> Iterator[str]:

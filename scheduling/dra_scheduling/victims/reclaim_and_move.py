@@ -67,6 +67,10 @@ class ReclaimAndMove(Rights):
         """Return the ground on which the unit goes for good."""
         return self.reclaim.reason_for(unit)
 
+    def details(self, lost: Sequence[Unit]) -> dict[Unit, str]:
+        """Return what the owners of the units that go for good are told."""
+        return self.reclaim.details(lost)
+
     def must_move(self, unit: Unit) -> bool:
         """Whether the unit is among the `moved`, or else may not be reclaimed even alone."""
         if self.moved is not None and any(one.uid in self.moved for one in unit.occupants):

@@ -65,6 +65,18 @@ def test_both_kinds_of_user_read_the_same_risk(quotas, pod, borrows, said):
     assert (whole.borrows, said in str(whole), own) == (borrows, True, whole)
 
 
+@pytest.mark.parametrize(
+    ("pod", "minimum", "is_exposed"),
+    [({}, 1, False), ({"moves": True}, 1, True), ({"moves": True}, 2, False)],
+    ids=["bare pods", "pods that come back", "a gang"],
+)
+def test_a_job_within_its_quota_is_warned_of_missing_nodes_if_they_can_evict_it(pod, minimum, is_exposed):
+    pods = {name: RUNS | pod | {"group": "g"} for name in "pq"}
+
+    for site in sites({"a": 4}, pods, groups={"g": {"min": minimum, "queue": "a"}}):
+        assert ("while nodes are missing" in str(eviction_risk(site.snapshot, site.snapshot.of(Pod)))) == is_exposed
+
+
 @pytest.mark.parametrize(("replicas", "borrows"), [(1, False), (2, True)])
 def test_a_service_in_a_queue_that_borrows_is_at_risk_only_if_replicas_lack_quota(replicas, borrows):
     granted = {"annotations": {GRANT: "semi-preemptible serves"}}

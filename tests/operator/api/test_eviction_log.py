@@ -3,6 +3,7 @@
 import asyncio
 
 import pytest
+from msgspec.structs import replace
 from structlog.testing import capture_logs
 
 from dra_apiserver.client import MemoryApi
@@ -19,7 +20,10 @@ from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.bindrequests import BindPromise
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.eviction_causes import EvictionCause
+from dra_scheduling.model.eviction_events import PREEMPTED, read_preemption
 from dra_scheduling.model.pods import Pod
 
 VICTIM, PREEMPTOR = pod("victim"), pod("p")
@@ -110,3 +114,16 @@ def test_the_log_has_the_names_that_the_event_of_a_node_lacks() -> None:
             recorder.report(warning(node, "Unconsolidatable", message))
 
     assert [(one["name"], one["message"]) for one in lines] == [("n1", "pod lab/train stays")]
+
+
+@pytest.mark.parametrize(("cause", "is_named"), [(EvictionCause.MISSING_NODES, True), (EvictionCause.RECLAIM, False)])
+async def test_the_message_for_a_victim_of_missing_nodes_names_them_and_can_be_read_back(api, cause, is_named):
+    request, terms = bind_request(PREEMPTOR, "gpu-0"), BindPromise(reason="Reclaim", missing_nodes=tuple("abcdef"))
+    request = replace(request, spec=replace(request.spec, promise=terms))
+
+    with capture_logs() as logs:
+        EventReport(Recorder(api, "tester", ManualClock())).evicted(request, PREEMPTOR, VICTIM, cause.value)
+
+    (message,) = (one["why"] for one in logs if one["event"] == "evicted pod")
+    assert ("nodes a, b, c, d and 2 more were missing" in message) == is_named
+    assert read_preemption(KubernetesEvent(ObjectMeta(), reason=PREEMPTED, message=message)) == ("default/p", cause)

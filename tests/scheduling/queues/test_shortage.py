@@ -10,9 +10,11 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.jobs_within_quota import within_quota
 from dra_scheduling.cycle.status.quota_obstacles import quota_obstacles
+from dra_scheduling.model.eviction_causes import DETAILS, EvictionCause, EvictionDetail
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.quota_waits import QuotaWait, QuotaWaitCause
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
+from dra_scheduling.wire import read
 
 CORDONED = {"gpus": 4, "spec": {"unschedulable": True}}
 REPLICA = {"gpus": 1, "queue": "apps", "replicaOf": "chat", "priority": 100}
@@ -27,7 +29,7 @@ def down(seconds_ago: float = 0) -> Json:
 
 def drained(replicas: int = 1, missing: Json = CORDONED, replica: Json = REPLICA, **changes: Json) -> Json:
     """Two queues have a node's worth of quota each. Training fills node a, and b is missing."""
-    pods = {f"t{at}": {"gpus": 1, "queue": "lab", "runs": "a", "started": 100 + at} for at in range(4)}
+    pods = {f"t{at}": {"gpus": 1, "queue": "lab", "runs": "a", "started": 100 + at, "moves": True} for at in range(4)}
     pods |= {f"s{at}": replica for at in range(replicas)}
     quotas = {"lab": {"quota": 4}, "apps": {"quota": 4}}
     return merged({"nodes": {"a": {"gpus": 4}, "b": missing}, "quotas": quotas, "pods": pods}, changes)
@@ -96,7 +98,7 @@ def test_a_borrower_goes_before_work_within_its_quota() -> None:
 
 
 def test_oversold_queues_do_not_each_pay_for_the_same_missing_device() -> None:
-    pods = {f"t{at}": {"gpus": 1, "queue": f"q{at // 2}", "runs": "a"} for at in range(8)}
+    pods = {f"t{at}": {"gpus": 1, "queue": f"q{at // 2}", "runs": "a", "moves": True} for at in range(8)}
     world = {
         "nodes": {"a": {"gpus": 8}, "b": {**CORDONED, "gpus": 1}},
         "quotas": {**{f"q{at}": 2 for at in range(4)}, "apps": 8},
@@ -104,6 +106,79 @@ def test_oversold_queues_do_not_each_pay_for_the_same_missing_device() -> None:
     }
 
     assert not played(world).victims
+
+
+def training(**words: object) -> Json:
+    return {f"t{at}": words for at in range(4)}
+
+
+def job(**spec: object) -> tuple[Json, Json]:
+    """Return a Job of four pods, and the words of a pod that it owns."""
+    meta = {"name": "train", "namespace": "default", "uid": "train"}
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "train", "uid": "train", "controller": True}
+    made = {"apiVersion": "batch/v1", "kind": "Job", "metadata": meta, "spec": {"parallelism": 4, **spec}}
+    return made, {"moves": False, "metadata": {"ownerReferences": [owner]}}
+
+
+def as_group(minimum: int) -> Json:
+    return {"pods": training(group="g"), "groups": {"g": {"min": minimum, "queue": "lab"}}}
+
+
+MEMBER = {"group": "g"}
+LOST = "pods that might not come back"
+KEPT = {
+    "a gang": (as_group(4), "a gang"),
+    "pods that outrank a gang": (
+        {"pods": {**training(priority=50), **dict.fromkeys(("t0", "t1"), MEMBER)}, "groups": as_group(2)["groups"]},
+        "pods whose replacements would preempt its other work",
+    ),
+    "bare pods": ({"pods": training(moves=False)}, LOST),
+    "a queue whose limit was lowered": ({"quotas": {"lab": {"limit": 3}}}, LOST),
+}
+
+
+@pytest.mark.parametrize(("changes", "what"), KEPT.values(), ids=KEPT)
+def test_the_replica_waits_and_says_what_keeps_its_quota(changes: Json, what: str) -> None:
+    loop = played(drained(**changes))
+
+    assert not loop.victims
+    assert f"queue lab keeps its quota for {what} while nodes are missing" in loop.says["s0"]
+    assert "other queues keep their part, their gangs" in wait_of(loop, "s0").detail
+
+
+@pytest.mark.parametrize(("retries", "victims"), [(0, 0), (3, 0), (6, 1)])
+def test_a_job_loses_a_pod_only_if_it_would_survive_the_loss_of_all(retries: int, victims: int) -> None:
+    made, words = job(backoffLimit=retries)
+    loop = VictimWorld([*objects_of(drained(pods=training(**words))), read(made)])
+    loop.run()
+
+    assert len(loop.victims) == victims
+
+
+def test_an_elastic_gang_loses_only_its_surplus() -> None:
+    assert len(played(drained(2, **as_group(3))).victims) == 1
+
+
+def test_a_gang_that_borrows_is_reclaimed_as_ever() -> None:
+    loop = played(drained(quotas={"lab": {"quota": 3}}, **as_group(4)))
+
+    assert set(causes(loop).values()) == {(EvictionCause.RECLAIM, DETAILS[EvictionDetail.BORROWED][1])}
+    assert len(loop.victims) == 4
+
+
+def causes(loop: VictimWorld) -> dict[str, tuple[str, str]]:
+    promises = filter(None, (one.spec.promise for one in loop.requests.values()))
+    return {victim.name: (one.cause_of(victim), one.meaning_of(victim)) for one in promises for victim in one.victims}
+
+
+def test_in_one_plan_only_what_was_borrowed_is_said_to_be_and_the_rest_names_the_node() -> None:
+    nodes = {"cpus": {"spec": {"unschedulable": True}}}
+    loop = played(drained(replica={**REPLICA, "gpus": 2}, quotas={"lab": {"quota": 3}, "apps": FIRST}, nodes=nodes))
+
+    assert sorted((cause, text.partition(",")[0]) for cause, text in causes(loop).values()) == [
+        (EvictionCause.MISSING_NODES, "Node b was missing"),
+        (EvictionCause.RECLAIM, "Its queue had borrowed"),
+    ]
 
 
 def test_what_is_not_preemptible_stays() -> None:

@@ -162,7 +162,7 @@
   nodes: &halved {a: {gpus: 4}, b: {gpus: 4, spec: {unschedulable: true}}}
   quotas: {p: 4, q: 4}
   budgets: *none
-  pods: &serving {<<: *lent, h: {<<: *h, replicaOf: chat}}
+  pods: &serving {k: {<<: *guarded, moves: true}, l: {<<: *young, moves: true}, h: {<<: *h, replicaOf: chat}}
   says: protected by PodDisruptionBudget default/b
 - name: it does within one
   nodes: *halved

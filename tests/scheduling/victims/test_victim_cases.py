@@ -2,7 +2,7 @@
 
 `placed` is a list of pods, or their nodes; by default it is h if there are victims. `eviction` holds settings.
 `moves` has the new nodes of the pods that move during a reclaim. `borrowed` are those that go against a budget
-as the last resort, and `violations` counts those that do so by best effort.
+as the last resort, and `violations` counts those that do so by best effort. `told` has each victim's cause and detail.
 """
 
 from pathlib import Path
@@ -43,6 +43,11 @@ def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:
     assert sorted(one.name for one in listed if one.borrowed) == case.get("borrowed", [])
     held = {one.id: one.node for one in world.scheduler.cluster.holds.of_kind(MOVE)}
     assert {one.name: held[one.uid] for one in listed if one.reason} == case.get("moves", {})
+    promises = filter(None, (one.spec.promise for one in world.requests.values()))
+    told = {
+        victim.name: f"{one.cause_of(victim)} {victim.detail}".strip() for one in promises for victim in one.victims
+    }
+    assert told == case.get("told", told)
     world.assert_consistent()
 
     world.finish_evictions()

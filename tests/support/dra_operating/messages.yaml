@@ -31,7 +31,7 @@ intros:
   evictions: |
     ## Why a pod was evicted
 
-    The reason is in the job's EvictionRecord, and the Event is on the pod. If Kubernetes itself ended the pod, as kubelet does under pressure or for a
+    The reason is in the job's EvictionRecord, whose message is often more exact, and the Event is on the pod. If Kubernetes itself ended the pod, as kubelet does under pressure or for a
     `NoExecute` taint, the record has the reason of the pod's condition `DisruptionTarget`.
   events: |
     ## Events
@@ -316,7 +316,7 @@ waits:
       says: ["No preemption victims", "every allowed victim gone"]
       text: Wait, or raise the job's priority. The pods in the way are protected, or would free too little.
     - reasons: [OverFairShare, OverQuota, WithinQuota, WithinFairShare]
-      says: ["fair share", "has not borrowed"]
+      says: ["fair share", "has not borrowed", "keeps its quota for"]
       text: "Wait, or ask for more quota. The job's queue may not [reclaim](queue-rules.md#reclaim) from the other one."
 
 # By cause. The remedies are those of the code.
@@ -347,20 +347,20 @@ withinQuota:
 
 # By the reason in an EvictionRecord.
 evictions:
-  Preempt: A job of [higher priority](job-rules.md#who-can-be-a-victim), or a service within its quota, needed the room.
-  Reclaim: Its queue had borrowed, and another [took back its share](queue-rules.md#reclaim).
-  MissingNodes: "[Nodes were missing](queue-rules.md#when-nodes-are-missing), and another queue's service needed its part of the rest."
-  Consolidate: It fits elsewhere, and was [moved](job-rules.md#when-a-pod-is-moved) to make room.
-  Overrun: It had run for longer than its queue's `maxRunTime`, or than the [estimate](../use/waiting.md#tell-the-scheduler-how-long-a-job-runs) by which it backfilled, and another job needed the room.
-  Idle: Its GPUs had been idle for longer than its queue's [`maxIdleTime`](../use/idle-gpus.md), and another job needed the room.
-  Stale: Its gang had [lost a member](../use/failures.md#when-a-gang-cannot-be-completed) that was not replaced in time.
-  NeverReady: Its gang [never got ready](../use/gangs.md#free-the-gpus-of-a-gang-that-never-gets-ready).
-  GangMoved: A release before 0.30.0 moved its gang, because a lost member could not be replaced where the gang ran.
-  DeviceFault: Its [device or node failed](../use/failures.md#evict-pods-from-faulty-devices).
-  Collision: Another scheduler [gave out the same room](../operate/other-schedulers.md#resolve-a-collision).
-  QueueDrained: Its queue was [paused and drained](queue-rules.md#pausing-a-queue).
-  NodeDrained: Its node was cordoned and drained, as by `kubectl drain`, or was [removed](../nodes/planning.md#remove-nodes-that-are-not-needed).
-  EvictionByEvictionAPI: Something else evicted it from a node that was not cordoned, such as [the descheduler](../operate/troubleshooting.md#stop-the-descheduler-from-evicting-pods).
+  Preempt: "[Victims](job-rules.md#who-can-be-a-victim)"
+  Reclaim: "[Reclaim](queue-rules.md#reclaim)"
+  MissingNodes: "[Missing nodes](queue-rules.md#when-nodes-are-missing)"
+  Consolidate: "[Moves](job-rules.md#when-a-pod-is-moved)"
+  Overrun: "[Run times](../use/waiting.md#tell-the-scheduler-how-long-a-job-runs)"
+  Idle: "[Idle GPUs](../use/idle-gpus.md)"
+  Stale: "[Lost members](../use/failures.md#when-a-gang-cannot-be-completed)"
+  NeverReady: "[Unready gangs](../use/gangs.md#free-the-gpus-of-a-gang-that-never-gets-ready)"
+  GangMoved: "[Repairs](../use/failures.md#repairs)"
+  DeviceFault: "[Faults](../use/failures.md#evict-pods-from-faulty-devices)"
+  Collision: "[Collisions](../operate/other-schedulers.md#resolve-a-collision)"
+  QueueDrained: "[Pauses](queue-rules.md#pausing-a-queue)"
+  NodeDrained: "[Maintenance](../operate/recipes.md#plan-a-maintenance), [removal](../nodes/planning.md#remove-nodes-that-are-not-needed)"
+  EvictionByEvictionAPI: "[The descheduler](../operate/troubleshooting.md#stop-the-descheduler-from-evicting-pods)"
 
 # By the objects that get them, and then by their reasons.
 events:

@@ -9,7 +9,7 @@ import yaml
 
 from dra_operator.roles.scheduler.writers.podgroups import EVENT_REASONS
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, IDLE, OVERRUN, PREEMPT, RECLAIM
-from dra_scheduling.model.eviction_causes import BY_EVICTION_API, EvictionCause
+from dra_scheduling.model.eviction_causes import BY_EVICTION_API, MEANINGS, EvictionCause
 from dra_scheduling.model.eviction_events import PREEMPTED
 from dra_scheduling.queues.quota_waits import WAITING_WITHIN_QUOTA, QuotaWaitCause
 
@@ -31,7 +31,7 @@ def messages_page() -> str:
     parts = (
         *(intros["page"], *_waits()),
         *(intros["withinQuota"], table(("cause", "meaning", "what to do"), _quota_causes())),
-        *(intros["evictions"], table(("reason", "Event", "what happened"), _evictions())),
+        *(intros["evictions"], table(("reason", "Event", "what happened", "see"), _evictions())),
         *(intros["events"], *_events()),
         *("## Conditions\n", *_conditions()),
     )
@@ -68,7 +68,8 @@ def _evictions() -> Iterator[tuple[str, ...]]:
     )
     for one in (*EvictionCause, BY_EVICTION_API):
         has_event = one not in {EvictionCause.NODE_DRAINED, BY_EVICTION_API}
-        yield code([one]), code([events.get(one, one)]) if has_event else "none", meanings()["evictions"][one]
+        event = code([events.get(one, one)]) if has_event else "none"
+        yield code([one]), event, MEANINGS[one], meanings()["evictions"][one]
 
 
 def _events() -> Iterator[str]:

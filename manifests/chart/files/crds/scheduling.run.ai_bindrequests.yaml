@@ -974,6 +974,9 @@ spec:
                             description: Why this pod is evicted, if that differs from spec.promise.reason.
                             type: string
                             enum: [Consolidate, Overrun, Idle]
+                          detail:
+                            description: The cause that the pod's owner is told, such as Borrowed or MissingNodes.
+                            type: string
                           violatesBudget:
                             description: The pod is deleted even if a PodDisruptionBudget forbids its eviction.
                             type: boolean
@@ -994,6 +997,11 @@ spec:
                         type: string
                     destinations:
                       description: The nodes on which the replacements of moved pods fit.
+                      type: array
+                      items:
+                        type: string
+                    missingNodes:
+                      description: The nodes because of which the victims with the detail MissingNodes are evicted.
                       type: array
                       items:
                         type: string

@@ -1,5 +1,6 @@
 """Whether a running job may be evicted for another one, and on which grounds."""
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from math import inf
 from typing import NamedTuple
@@ -9,6 +10,9 @@ from dra_cli.sources.written_state import has_queues, published_queue
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of, time_of, written_duration
 from dra_scheduling.charges.protection import Protection, is_infrastructure
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.missing_nodes import why_quota_is_kept
+from dra_scheduling.cluster.restarts import return_risk
 from dra_scheduling.cycle.status.queue_views import viewed_queue
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.extended_resources.resource_names import is_cpu_pod
@@ -16,12 +20,12 @@ from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE
 from dra_scheduling.model.crds.queue_views import ViewedQueue
+from dra_scheduling.model.eviction_causes import RISKS, EvictionCause
 from dra_scheduling.model.metadata.grant import grant_of
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode
 
 BORROWS_TITLE = "Borrows, may be evicted"
-_OF_EQUALS = "a service or a higher priority in its own queue"
 _SAFE = {
     Protection.QUOTA: "it is a service within its queue's quota",
     Protection.CLASS: "it is not preemptible",
@@ -70,7 +74,7 @@ def eviction_risk(snapshot: Snapshot, pods: Sequence[Pod]) -> EvictionRisk | Non
         return EvictionRisk(queue=name or None, preemptible=False, borrows=False, text=text)
     is_exposed = kind.up_to_quota or not kind.protection.stops_preemption
     borrows = bool(queue and queue.borrowing and (queue.replicas_borrow if kind.up_to_quota else not kind.protection))
-    text = _grounds(kind, job, queue, is_queued=has_queues(snapshot))
+    text = _grounds(snapshot, kind, classes[kind][0], queue)
     if is_exposed and len(classes[kind]) < len(running):
         text = f"{len(running) - len(classes[kind])} of its {len(running)} pods are safe, and the rest {text}"
     guards = _guards(snapshot, classes[kind], job, queue) if is_exposed else ()
@@ -106,26 +110,39 @@ def _class_of(snapshot: Snapshot, pod: Pod, job: Job, queue: ViewedQueue | None)
     return _Class(Protection.QUOTA, up_to_quota=queue is None or queue.replicas_borrow or is_cpu_pod(pod))
 
 
-def _grounds(kind: _Class, job: Job, queue: ViewedQueue | None, *, is_queued: bool) -> str:
+def _grounds(snapshot: Snapshot, kind: _Class, pod: Pod, queue: ViewedQueue | None) -> str:
+    job = snapshot.cluster.jobs.job_of(pod)
     if kind.up_to_quota:
         state = f" ({queue.borrowing})" if queue and queue.borrowing else ""
         return f"safe as far as the quota covers its queue's services; replicas beyond that may be evicted{state}"
     if kind.protection.stops_preemption:
         return f"safe from other jobs, since {_SAFE.get(kind.protection, job.immunity)}"
-    if not is_queued or job.is_placeholder:
+    if not has_queues(snapshot) or job.is_placeholder:
         return "may be moved, or evicted for any job of higher priority"
-    return _by_queue(kind, job, queue)
+    return _by_queue(snapshot.cluster, kind, pod, queue)
 
 
-def _by_queue(kind: _Class, job: Job, queue: ViewedQueue | None) -> str:
-    own = _OF_EQUALS if job.charged_queue else "a job of higher priority"
+def _by_queue(cluster: Cluster, kind: _Class, pod: Pod, queue: ViewedQueue | None) -> str:
+    job = cluster.jobs.job_of(pod)
+    own = RISKS[EvictionCause.PREEMPT] if job.charged_queue else "for a job of higher priority"
     if kind.protection is Protection.FROM_RECLAIM:
-        return f"no other queue reclaims it, but it may be evicted for {own}"
+        return f"no other queue reclaims it, but it may be evicted {own}"
     if queue is None or not queue.quota:
-        return f"may be evicted for another queue while its own is above its quota, and for {own}"
+        return f"may be evicted for another queue while its own is above its quota, and {own}"
     if queue.borrowing:
-        return f"borrows, and may be evicted for another queue ({queue.borrowing}), or for {own}"
-    return f"no other queue reclaims it while its own stays within quota; it may be moved, or evicted for {own}"
+        return f"borrows, and may be evicted for another queue ({queue.borrowing}), or {own}"
+    risks = ", or ".join((own, *(RISKS[one] for one in _further_causes(cluster, pod, job))))
+    return f"no other queue reclaims it while its own stays within quota; it may be evicted {risks}"
+
+
+def _further_causes(cluster: Cluster, pod: Pod, job: Job) -> Iterator[EvictionCause]:
+    """Yield the causes besides a preemption for which other jobs can take the place of pods within their quota."""
+    if not return_risk(cluster.jobs, (pod,)):
+        yield EvictionCause.CONSOLIDATE
+    counts = cluster.jobs.counts(job) if job.is_gang else Counter[str]()
+    has_surplus = any(job.root.can_spare(counts, Counter((leaf,))) for leaf in counts)
+    if not why_quota_is_kept(cluster, (pod,), stops_gang=job.is_gang and not has_surplus):
+        yield EvictionCause.MISSING_NODES
 
 
 def _guards(snapshot: Snapshot, pods: Sequence[Pod], job: Job, queue: ViewedQueue | None) -> Iterator[str]:

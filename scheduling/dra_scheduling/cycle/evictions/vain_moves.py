@@ -12,7 +12,7 @@ from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, RECLAIM
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU
 from dra_scheduling.victims.consolidation import SpareDevices
-from dra_scheduling.victims.final_check import ForJob, eviction_refusal
+from dra_scheduling.victims.final_check import ForJob, permitted_victims
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim
@@ -32,7 +32,8 @@ def without_vain_moves(
     if any(map(rights.verdict_on, found.units)) or rights.left_short(rights.reclaimed(found.units)):
         return found
     lost = replace(found, reason=RECLAIM, moves={})
-    return found if eviction_refusal(occupants.cluster, ForJob(occupants, preemptor, lost), settings, now) else lost
+    permitted = permitted_victims(occupants.cluster, ForJob(occupants, preemptor, lost), settings, now)
+    return found if isinstance(permitted, str) else permitted
 
 
 def _needs_idle_gpus(occupants: Occupants, preemptor: Preemptor) -> bool:

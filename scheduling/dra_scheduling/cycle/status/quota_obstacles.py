@@ -502,8 +502,7 @@ class _Trial:
         faults = self._cluster.faults
         if not (nodes or faults.nodes):
             return None
-        is_guarded = self._cluster.jobs.serves(self._pods[0]) and MissingNodes(self._cluster).guarded
-        remark = ", and too many nodes are missing at once to reclaim from other queues" if is_guarded else ""
+        remark = _why_no_claim(self._cluster) if self._cluster.jobs.serves(self._pods[0]) else ""
         self._lifted.enter_context(self._cluster.shares.assuming(self._demand))
         # With the cordon, a pod also tolerates the conditions that report a fault.
         self._pods = _tolerating(self._pods, (*UNAVAILABLE, *sorted(faults.marks.taints)))
@@ -685,6 +684,15 @@ class _Trial:
             self._evict([one for pods in left[:count] for one in pods if self._may_remove(one)])
             left, count = left[count:], 4 * count
         return found
+
+
+def _why_no_claim(cluster: Cluster) -> str:
+    """Return what limits a service's claim on the remaining nodes, as the end of a sentence."""
+    missing = MissingNodes(cluster)
+    if missing.guarded:
+        return ", and too many nodes are missing at once to reclaim from other queues"
+    limits = ", and other queues keep their part, their gangs and services, and pods that might not come back"
+    return limits if missing.shortage() else ""
 
 
 def _tolerating(pods: Sequence[Pod], keys: Iterable[str]) -> Sequence[Pod]:

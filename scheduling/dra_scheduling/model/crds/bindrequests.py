@@ -10,7 +10,7 @@ from msgspec import field
 
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.claims import AllocationResult, DeviceRequest
-from dra_scheduling.model.eviction_causes import EvictionCause
+from dra_scheduling.model.eviction_causes import DETAILS, MEANINGS, EvictionCause, missing_nodes_meaning
 from dra_scheduling.model.ids import ObjectKey, shared_key
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, NodeAllocatableResourceClaimStatus
 
@@ -80,6 +80,8 @@ class Victim(Value, frozen=True):
     borrowed: bool = False
     """Like `violates_budget`, for borrowed GPUs. Binders of 0.31.0 ignore it, as they must: they would delete the pod
     without the condition that keeps its Job from failing."""
+    detail: str = ""
+    """An `EvictionDetail`. It is no further value of `reason`, for which an older CRD would refuse the request."""
 
     @property
     def may_be_deleted(self) -> bool:
@@ -115,10 +117,22 @@ class BindPromise(Value, frozen=True, kw_only=True):
     """The name of the gang member that gets a spare. The request then names no pod that exists, and holds no place."""
     firm: bool | None = None
     """Whether the pod keeps the room even if it has evicted nobody. None for a spare, and before release 0.30.0."""
+    missing_nodes: tuple[str, ...] = ()
+    """Is given if a victim goes because they are missing."""
 
     def reason_for(self, victim: Victim) -> str:
-        """Return why one of the victims has to go."""
+        """Return on which terms one of the victims goes. People are told its `cause_of`."""
         return victim.reason or self.reason
+
+    def cause_of(self, victim: Victim) -> str:
+        """Return the `EvictionCause` of one of the victims."""
+        return DETAILS[victim.detail][0].value if victim.detail in DETAILS else self.reason_for(victim)
+
+    def meaning_of(self, victim: Victim) -> str:
+        """Return the cause in a sentence, as exactly as it is known."""
+        if self.missing_nodes and self.cause_of(victim) == EvictionCause.MISSING_NODES:
+            return missing_nodes_meaning(self.missing_nodes)
+        return DETAILS[victim.detail][1] if victim.detail in DETAILS else MEANINGS.get(self.reason_for(victim), "")
 
 
 class BindGang(Value, frozen=True):

@@ -91,13 +91,17 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
     """The UIDs of the replicas that are not evicted yet. Each moves in its turn."""
     is_last_resort: bool = False
     """Whether the `violating` pods go because they are borrowed, and not by `BudgetPolicy.BEST_EFFORT`."""
+    details: Mapping[str, str] = {}
+    """By UID, the `EvictionDetail` that the final check has found."""
+    missing_nodes: tuple[str, ...] = ()
+    """Is given if a victim goes because they are missing."""
 
     def ground_of(self, uid: str) -> str:
         """Return the right by which one of the pods goes."""
         return CONSOLIDATE if uid in self.moves else self.grounds.get(uid, self.reason)
 
     def reason_for(self, uid: str) -> str:
-        """Return what the pod is told. One that is preempted to complete a reclaim is told of the reclaim."""
+        """Return its reason in the promise. Only the `details` tell that it is preempted to complete a reclaim."""
         return self.reason if (ground := self.ground_of(uid)) == PREEMPT else ground
 
     @property

@@ -7,7 +7,7 @@ from collections.abc import Collection
 from math import ceil, floor
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books, Member, gpus
+from dra_histories.checker.books import Books, Gang, Member, gpus
 from dra_histories.checker.services import safe_pods
 
 
@@ -44,6 +44,17 @@ def least_kept(
     part = floor(_parts(books, account, asked, _left(books, account), safe).get(queue.name, 0))
     part = max(part, running - sum(one.gpus for one in missing))
     return part if part < running else quota
+
+
+def surely_shares_loss(books: Books, gang: Gang) -> bool:
+    """Whether a service may take its pods within their quota. Their replacements must not pass the loss on."""
+    job = gang.workload
+    lower = (one for one in books.gangs.values() if one.workload.queue == job.queue and one.running)
+    return all(map(_is_harmless, (gang, *(one for one in lower if one.workload.priority < job.priority))))
+
+
+def _is_harmless(gang: Gang) -> bool:
+    return gang.workload.comes_back and not gang.workload.serves and sum(gang.needs.minimum.values()) <= 1
 
 
 def sure_parts(books: Books, job: ev.Submitted, demand: float) -> dict[str, float]:

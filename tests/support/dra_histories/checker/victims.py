@@ -9,7 +9,7 @@ from dra_histories.checker.asks import Ask, can_start, is_in_quota, min_runtime,
 from dra_histories.checker.books import Books, Gang, Member, gpus
 from dra_histories.checker.services import is_safe, may_be_safe
 from dra_histories.checker.shares import Parts
-from dra_histories.checker.shortage import sure_parts
+from dra_histories.checker.shortage import sure_parts, surely_shares_loss
 
 MOST_JOBS = 4
 """Every set of up to so many jobs is tried as the victims of a reclaim."""
@@ -71,7 +71,7 @@ class Victims:
         return (
             bool(parts)
             and not any(one.workload.serves for one in self._foreign)
-            and self._reclaims(self._foreign, parts, books.nodes)
+            and self._reclaims([one for one in self._foreign if surely_shares_loss(books, one)], parts, books.nodes)
         )
 
     def by_stranded_gpus(self) -> bool:

@@ -4,32 +4,37 @@ The pod's condition `DisruptionTarget` shows that it happened. A promise or a de
 either, its node and the condition do. A pod that is evicted and gone while no replica runs is missed.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from dra_operator.host import wall_time
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.identities import identity_in, without_foreign_names
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
+from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.evictions.past_evictions import LONGEST_MESSAGE, PodEvicted, workload_of
+from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.jobs.job_names import Pseudonym
 from dra_scheduling.jobs.members.tenures import started_at
 from dra_scheduling.model import eviction_events as events
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.crds.bindrequests import FAILED, PREEMPT, BindRequest
+from dra_scheduling.model.conditions import condition_of
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictedPod, PastEviction
-from dra_scheduling.model.eviction_causes import BY_EVICTION_API, MEANINGS, EvictionCause
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.eviction_causes import BY_EVICTION_API, DELETED, REMOVALS, EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod, PodCondition
-from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
+from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, DISRUPTION_REASON, has_taint, is_own
+from dra_scheduling.nodeclaims.termination import is_forced_off
 
 LATE_SECONDS = 10.0
 """The watch of pods may show an eviction so long after its promise has ended."""
 DECIDED_SECONDS = 120.0
 """The loop repeats a decision that it still wants, but a large gang takes a while."""
+SKEW_SECONDS = 2.0
+"""Times are stored in whole seconds, and by the clock of the API server."""
 REMOVAL_TAINTS = frozenset({DISRUPTED_TAINT.key, "ToBeDeletedByClusterAutoscaler"})
 
 
@@ -45,16 +50,6 @@ class _Intent(NamedTuple):
     """That of the preemptor."""
 
 
-def preemption_messages(cluster: Cluster, decisions: Decisions) -> Iterator[tuple[str, str]]:
-    """Yield the UID of each preempted pod, and what outranks it. Call it on the scheduling thread."""
-    for member in (one for group in decisions.promises for one in group.members):
-        promise = member.promise
-        for victim in promise.victims if promise else ():
-            if promise and promise.reason_for(victim) == PREEMPT and (pod := cluster.pod(victim.key)):
-                is_lower = cluster.jobs.job_of(pod).priority < cluster.jobs.job_of(member.pod).priority
-                yield victim.uid, events.BY_PRIORITY if is_lower else events.BY_SERVICE
-
-
 class EvictedPods:
     """The scheduler's intents by the UIDs of their victims, and the evictions that have been noticed."""
 
@@ -62,7 +57,6 @@ class EvictedPods:
         self._cache = cache
         self._intents: dict[str, _Intent] = {}
         self._promised: dict[ObjectKey, tuple[str, ...]] = {}
-        self._preemptions: dict[str, str] = {}
         self._ending: set[str] = set()
         """The pods that have been judged. One that has ended by itself is not evicted by a later drain."""
 
@@ -71,10 +65,6 @@ class EvictedPods:
         for gang in gangs:
             intent = _Intent(str(gang.cause), gang.message, gang.preemptor, wall_time() + DECIDED_SECONDS)
             self._intents |= {pod.metadata.uid: intent for pod in gang.pods}
-
-    def preempted(self, messages: Mapping[str, str]) -> None:
-        """Take note of some `preemption_messages`."""
-        self._preemptions |= messages
 
     def promised(self, request: BindRequest, *, is_gone: bool = False) -> None:
         """Take note of the victims that the binder is to evict, or is to evict no longer."""
@@ -87,8 +77,7 @@ class EvictedPods:
             return
         self._promised[request.key] = tuple(one.uid for one in promise.victims)
         for one in promise.victims:
-            reason = promise.reason_for(one)
-            message = (reason == PREEMPT and self._preemptions.get(one.uid)) or MEANINGS.get(reason, "")
+            reason, message = promise.cause_of(one), promise.meaning_of(one)
             self._intents[one.uid] = _Intent(
                 reason, message, preemptor, float("inf"), one.may_be_deleted, kept_queue(request)
             )
@@ -97,13 +86,11 @@ class EvictedPods:
         """Forget a pod."""
         self._ending.discard(pod.metadata.uid)
         self._intents.pop(pod.metadata.uid, None)
-        self._preemptions.pop(pod.metadata.uid, None)
 
     def forget_lapsed(self) -> None:
         """Forget the intents that came to nothing."""
         now = wall_time()
         self._intents = {uid: one for uid, one in self._intents.items() if now <= one.until}
-        self._preemptions = {uid: one for uid, one in self._preemptions.items() if uid in self._intents}
 
     def eviction_of(self, pod: Pod, *, is_fresh: bool) -> PodEvicted | None:
         """Return the eviction of a pod that ends, only once. Unless that `is_fresh`, it began a while ago."""
@@ -124,6 +111,8 @@ class EvictedPods:
             reason, message = intent.reason, intent.message
         elif said is not None:
             (reason, message), intent = self._outside_cause(pod, said, is_fresh=is_fresh), None
+        elif why := self._past_grace_period(pod):
+            reason, message, intent = EvictionCause.NODE_DRAINED.value, why, None
         else:
             return None
         began = now if is_fresh else min(_began(pod, said), now)
@@ -146,14 +135,37 @@ class EvictedPods:
             return said.reason, said.message
         name, drained = pod.spec.node_name, EvictionCause.NODE_DRAINED.value
         node = self._cache.get(Node, ObjectKey("", name))
-        if node and (node.metadata.is_deleting or any(one.key in REMOVAL_TAINTS for one in node.spec.taints)):
-            return drained, f"Node {name} was drained, in order to remove it."
+        if node and (why := self._why_removed(node)):
+            return drained, f"Node {name} was drained, {why}."
         if node and node.spec.unschedulable:
             return drained, f"Node {name} was cordoned and drained."
         if not is_fresh:
             # Its promise may be gone, so an earlier scheduler's own eviction looks like anybody else's.
             return said.reason, "The Eviction API was called before this scheduler started. The cause is unknown."
         return said.reason, "The Eviction API was called, as by a descheduler. The node was not cordoned."
+
+    def _why_removed(self, node: Node) -> str:
+        """Return why the node is on its way out; empty if it is not, or only takes no new pods."""
+        claim = self._claim_of(node)
+        if claim and (why := _disruption_of(claim)):
+            return why
+        if node.metadata.is_deleting or (claim and claim.metadata.is_deleting):
+            return DELETED
+        is_tainted = any(one.key in REMOVAL_TAINTS for one in node.spec.taints)
+        return "in order to remove it" if is_tainted and not claim else ""
+
+    def _past_grace_period(self, pod: Pod) -> str:
+        """Return why the pod was deleted, if its node could not wait for an eviction. That leaves no condition."""
+        node = self._cache.get(Node, ObjectKey("", pod.spec.node_name)) if pod.metadata.is_deleting else None
+        claim = node and self._claim_of(node)
+        if not (node and claim and is_forced_off(claim, pod, _began(pod, None) + SKEW_SECONDS)):
+            return ""
+        return f"Node {node.name} was drained, {self._why_removed(node)}. Its terminationGracePeriod ended."
+
+    def _claim_of(self, node: Node) -> NodeClaim | None:
+        """Return the NodeClaim of a node that may be drained. The taint spares most pods this search."""
+        claims = self._cache.of_kind(NodeClaim) if has_taint(node, DISRUPTED_TAINT) else ()
+        return next((one for one in claims if one.status.node_name == node.name), None)
 
     def _made_room_for(self, intent: _Intent | None, namespace: str) -> tuple[str, str]:
         """Return the workload and the pod that an eviction is for, as a record of that namespace may have them."""
@@ -166,6 +178,15 @@ class EvictedPods:
             return f"{workload.kind} {key}", str(preemptor)
         uid = workload.uid or (identity_in(self._cache, workload.kind, key) or Pseudonym()).uid
         return Pseudonym(uid, intent.queue).as_a(workload.kind), pod.metadata.uid if pod else ""
+
+
+def _disruption_of(claim: NodeClaim) -> str:
+    """Return why the scheduler has decided to remove the NodeClaim, or else why Karpenter has."""
+    if record := record_of(claim):
+        return REMOVALS.get(record.reason, "")
+    said = condition_of(claim.status.conditions, DISRUPTION_REASON)
+    is_of_karpenter = claim.metadata.is_deleting and not is_own(claim)
+    return REMOVALS.get(said.reason, "") if said and is_of_karpenter else ""
 
 
 def _began(pod: Pod, said: PodCondition | None) -> float:

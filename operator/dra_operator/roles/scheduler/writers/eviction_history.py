@@ -1,7 +1,7 @@
 """Writes the history of each workload's evictions into the status of an EvictionRecord, and lets it expire."""
 
 import asyncio
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -89,10 +89,6 @@ class EvictionHistoryWriter(Writer):
     def submit(self, decisions: Decisions) -> None:
         """Take note of the causes in some decisions."""
         self._pods.decided(decisions.stale)
-
-    def preempted(self, messages: Mapping[str, str]) -> None:
-        """Take note of why pods, by UID, are preempted."""
-        self._pods.preempted(messages)
 
     def changed(self, value: KubernetesObject) -> None:
         """Take in an object."""

@@ -20,6 +20,10 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, EvictionNotice, EvictionRequest
 from dra_scheduling.cycle.events import ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.evictions.past_evictions import KEPT_EVICTIONS, KEPT_PODS
+from dra_scheduling.disruption.closed_nodes import EXPIRED
+from dra_scheduling.disruption.decision_annotations import DecisionRecord
+from dra_scheduling.disruption.methods import DRIFTED, UNDERUTILIZED
+from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.bindrequests import BindPromise, BindRequest, BindRequestSpec, Victim
@@ -28,6 +32,7 @@ from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Node, NodeSpec, Pod, PodCondition, PodSpec, PodStatus
 from dra_scheduling.model.workloads import ReplicaSet
+from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, OWN_GROUP
 from dra_scheduling.victims.eviction_backoff import group_record_key
 from dra_scheduling.wire import key_of, read
 
@@ -123,6 +128,68 @@ async def test_the_evictions_of_others_are_named_and_a_deletion_is_none(node, co
     async with replica() as one:
         one.see(replace(CORDONED, spec=node), deleted(pod("a"), condition), deleted(pod("b", "x", scheduler="other")))
         assert [entry.reason for entry in await one.history()] == expected
+
+
+TAINTED = replace(CORDONED, spec=NodeSpec(taints=(DISRUPTED_TAINT,)))
+
+
+def node_claim(disruption="", *, is_deleting=True, grace=""):
+    record = DecisionRecord(reason=disruption, message="", since="", node_claims=("c",))
+    meta = {"name": "c", "annotations": {DISRUPTION: record.text} if disruption else {}}
+    meta |= {"deletionTimestamp": time_of(wall_time() // 1)} if is_deleting else {}
+    spec = {"nodeClassRef": {"group": OWN_GROUP, "kind": "K", "name": "k"}, "requirements": []}
+    spec |= {"terminationGracePeriod": grace} if grace else {}
+    raw = {"metadata": meta, "spec": spec, "status": {"nodeName": "n1"}}
+    return read({"apiVersion": "karpenter.sh/v1", "kind": "NodeClaim", **raw})
+
+
+@pytest.mark.parametrize(
+    ("disruption", "why"),
+    [
+        (UNDERUTILIZED, "to save its cost"),
+        (DRIFTED, "because it had drifted from its NodePool"),
+        (EXPIRED, "because it had expired"),
+        ("", "because it or its NodeClaim was deleted"),
+    ],
+)
+@on_virtual_clock
+async def test_the_drain_of_a_nodeclaim_says_why_it_goes(disruption, why):
+    async with replica() as one:
+        one.see(TAINTED, node_claim(disruption), deleted(pod("a")))
+        assert [entry.message for entry in await one.history()] == [f"Node n1 was drained, {why}."]
+
+
+@on_virtual_clock
+async def test_a_node_that_only_takes_no_new_pods_is_not_being_drained():
+    async with replica() as one:
+        one.see(TAINTED, node_claim(is_deleting=False), deleted(pod("a")))
+        assert [entry.reason for entry in await one.history()] == [BY_API]
+
+
+@pytest.mark.parametrize(("seconds", "expected"), [(60, []), (570, ["NodeDrained"])])
+@on_virtual_clock
+async def test_a_deletion_counts_as_the_drain_once_the_nodes_grace_period_ends(seconds, expected):
+    async with replica() as one:
+        one.see(TAINTED, node_claim(EXPIRED, grace="10m"))
+        await asyncio.sleep(seconds)
+        one.see(deleted(pod("a"), ""))
+        assert [entry.reason for entry in await one.history()] == expected
+
+
+@on_virtual_clock
+async def test_a_new_leader_tells_each_victim_of_a_stored_promise_its_own_cause():
+    async with replica(is_leading=False) as one:
+        one.is_listed, details = False, {"a": "Borrowed", "b": "ParentBorrowed", "c": "MissingNodes", "d": "Unheard"}
+        victims = tuple(Victim("default", name, name, detail=detail) for name, detail in details.items())
+        terms, request = BindPromise(reason="Reclaim", victims=victims, missing_nodes=("x", "y")), promise()
+        one.see(replace(request, spec=replace(request.spec, promise=terms)), *(deleted(pod(name)) for name in details))
+        one.take_over()
+        assert {entry.pods[0].name: (entry.reason, entry.message[:24]) for entry in await one.history()} == {
+            "a": ("Reclaim", "Its queue had borrowed, "),
+            "b": ("Reclaim", "A parent of its queue ha"),
+            "c": ("MissingNodes", "Nodes x, y were missing,"),
+            "d": ("Reclaim", "No quota covered it, and"),
+        }
 
 
 @on_virtual_clock

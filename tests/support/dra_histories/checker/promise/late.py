@@ -12,7 +12,7 @@ from dra_histories.checker.promise.grants import Grants
 from dra_histories.checker.promise.quotas import Quotas
 from dra_histories.checker.promise.room import Room
 from dra_histories.checker.services import may_be_safe
-from dra_histories.checker.shortage import sure_parts
+from dra_histories.checker.shortage import sure_parts, surely_shares_loss
 
 ALLOWANCE_SECONDS = 120.0
 """So long a job may be owed a start, beside the time in which its victims terminate."""
@@ -225,7 +225,7 @@ class Lateness:
         if (room := self._room_for(gang, quotas)) is None:
             return None
         if not quotas.fit:
-            # While a node is missing, a service is owed the preemptible jobs above their queues' parts of the rest.
+            # While a node is missing, a service is owed the pods that come back, above their queues' parts of the rest.
             if not (parts := sure_parts(self._books, gang.workload, sum(room.ask.sizes))):
                 return None
             quotas, is_spared = Quotas(self._books), terms.spared
@@ -234,8 +234,9 @@ class Lateness:
             quotas.most |= parts
 
             def stays(pod: Member) -> bool:
-                is_service = pod.gang.workload.serves and pod.gang.workload.queue in within
-                return is_service or may_be_safe(self._books, pod.gang) or is_spared(pod)
+                job = pod.gang.workload
+                keeps_quota = job.queue in within if job.serves else not surely_shares_loss(self._books, pod.gang)
+                return keeps_quota or may_be_safe(self._books, pod.gang) or is_spared(pod)
 
             terms = terms._replace(spared=stays)
         if not may_evict(self._books, gang.workload):
