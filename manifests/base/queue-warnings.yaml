@@ -63,6 +63,10 @@ spec:
     - expression: size(variables.limitsLeftOut) == 0
       messageExpression: >-
         'this leaves out the limit of ' + variables.limitsLeftOut.join(', ') + ': if you mean no limit, write limit: -1'
+    - message: 'this leaves out parentQueue, so the queue leaves its parent: if you mean that, write parentQueue: ""'
+      expression: >-
+        object == null || oldObject == null || oldObject.?spec.?parentQueue.orValue('') == '' ||
+        object.?spec.?parentQueue.hasValue()
     - message: "spec.resources.cpu is in millicores, and has an amount below 1000"
       expression: >-
         object == null ||

@@ -44,6 +44,7 @@ MISTAKEN_PATCHES = [
         {"deviceResources": [{"name": "h100", "limit": 3}]},
         ["this removes the definition of l4", "this leaves out the quota of h100, l4"],
     ),
+    ("speech", {"parentQueue": None}, ["this leaves out parentQueue, so the queue leaves its parent"]),
     ("vision", {"resources": None}, ["this leaves out the quota of gpu"]),
     (
         "vision",
@@ -333,6 +334,7 @@ def test_kubectl_warns_of_mistakes_in_queues_but_not_of_the_sample_or_the_recipe
     h100, l4 = admin.api.get(QUEUES, "vision")["spec"]["deviceResources"]
     assert (recipe.stderr, h100["quota"], l4["quota"], "nodeSelector" in l4) == ("", 1, 4, True)
     admin.run("""kubectl patch queue vision --type merge -p '{"spec": {"resources": {"gpu": {"quota": 6}}}}'""")
+    admin.run("""kubectl patch queue speech --type merge -p '{"spec": {"parentQueue": "lab"}}'""")
     for name, spec, warnings in MISTAKEN_PATCHES:
         patch = f"kubectl patch queue {name} --dry-run=server --type merge -p '{json.dumps({'spec': spec})}'"
         ended = admin.attempt(patch)

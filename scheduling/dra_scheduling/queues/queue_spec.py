@@ -198,9 +198,10 @@ def device_quotas(queue: Queue) -> tuple[list[tuple[str, DeviceQuota]], list[Que
     if text and not entries:
         path = ANNOTATION_PATH
         try:
-            entries = msgspec.json.decode(text, type=tuple[_AnnotatedQuota, ...])
+            annotated = msgspec.json.decode(text, type=tuple[_AnnotatedQuota, ...])
         except (msgspec.DecodeError, UnicodeError) as error:
             return [], [_invalid(path, f"expected a JSON list like spec.deviceResources: {error}")]
+        entries = tuple(DeviceQuota(*msgspec.structs.astuple(one)) for one in annotated)
     if len(entries) > MOST_DEVICE_RESOURCES:
         return [], [_invalid(path, f"expected at most {MOST_DEVICE_RESOURCES} entries")]
     return [(f"{path}[{index}]", one) for index, one in enumerate(entries)], []

@@ -83,7 +83,10 @@ def _no_device_text(model: DeviceResource) -> str:
 def _about_definitions(tree: QueueTree, written: QueueTerms) -> Iterator[QueueProblem]:
     overruled = tree.repaired.overruled
     for resource, path in written.paths.items():
-        if (unmatched := overruled.get(resource)) is not None:
+        if old_name := tree.repaired.renamed.get(resource):
+            message = f"{resource} is defined as {old_name} was, and takes effect only once no queue uses that name"
+            yield QueueProblem("DeviceResourceUndefined", path, message, is_mistake=True)
+        elif (unmatched := overruled.get(resource)) is not None:
             if unmatched in written.defined:
                 message = f"{_no_device_text(unmatched)}; until one has, the earlier definition applies"
                 yield QueueProblem(ModelGap.ABSENT.value, path, message, is_mistake=True)

@@ -65,13 +65,20 @@ class RepairedTree:
             self.terms[name] = replace(kept[name], errors=(_DELETED,))
         problems, cuts = _detached(self.terms) if kept else (self.detached, cuts)
         self.terms.update({name: _at_top(self.terms[name], problems[name]) for name in cuts})
-        self.terms = with_omitted_terms(_with_definitions(self.terms, earlier))
         self.overruled = {
             name: defined.get(name)
             for name, one in earlier.items()
             if defined.get(name) != one and any(name in terms.paths for terms in self.terms.values())
         }
         """The device resources whose earlier definition is needed, each with the written one, if there is any."""
+        self.renamed = {
+            one.name: name
+            for name, replacement in self.overruled.items()
+            for one in defined.values()
+            if replacement is None and _has_same_devices(one, earlier[name])
+        }
+        """By new name, the old one that is still in use. With both, each quota would be void under the other name."""
+        self.terms = with_omitted_terms(_with_definitions(self.terms, earlier, without=self.renamed))
 
     def _move(self, queue: QueueTerms) -> bool:
         """Give a queue its written parent if that does no harm; return whether it was done."""
@@ -105,14 +112,19 @@ def _definitions(terms: _Terms) -> dict[str, DeviceResource]:
     return {one.name: one for queue in youngest_first for one in queue.defined}
 
 
-def _with_definitions(terms: _Terms, definitions: _Definitions) -> _Terms:
-    """Return the terms as if each queue that names one of these resources defined it so."""
-    changed = {}
-    for queue in terms.values() if definitions else ():
-        if named := {name: one for name, one in definitions.items() if name in queue.paths}:
-            defined = {one.name: one for one in queue.defined} | named
-            changed[queue.name] = replace(queue, defined=tuple(defined.values()))
-    return {**terms, **changed} if changed else terms
+def _has_same_devices(one: DeviceResource, other: DeviceResource) -> bool:
+    return replace(one, name=other.name) == other
+
+
+def _with_definitions(terms: _Terms, definitions: _Definitions, without: Collection[str] = ()) -> _Terms:
+    """Return the terms as if each queue that names one of these resources defined it so, and none those `without`."""
+
+    def redefined(queue: QueueTerms) -> QueueTerms:
+        defined = {one.name: one for one in queue.defined}
+        defined.update((name, one) for name, one in definitions.items() if name in queue.paths)
+        return replace(queue, defined=tuple(one for name, one in defined.items() if name not in without))
+
+    return {name: redefined(queue) for name, queue in terms.items()} if definitions else terms
 
 
 def slipped(new: QueueTerms, old: QueueTerms) -> Iterator[Slip]:
@@ -135,8 +147,8 @@ def _slips(written: _Terms, kept: _Terms, definitions: _Definitions) -> dict[str
     found = {name: list(slipped(written[name], old)) for name, old in kept.items() if name in written}
     of_gpu = [name for name, one in definitions.items() if one.is_model and not one.device_classes]
 
-    def has_same_devices(queue: QueueTerms, model: str) -> bool:
-        same = (name for name in of_gpu if replace(definitions[name], name=model) == definitions[model])
+    def has_other_quota(queue: QueueTerms, model: str) -> bool:
+        same = (name for name in of_gpu if _has_same_devices(definitions[name], definitions[model]))
         return any(queue.allowance(name).quota for name in (GPU, *same))
 
     def is_replaced(queue: str, resource: str) -> bool:
@@ -152,7 +164,7 @@ def _slips(written: _Terms, kept: _Terms, definitions: _Definitions) -> dict[str
         # While one queue keeps its quota of a model, no other quota protects pods on these GPUs.
         losers = [name for name, old in kept.items() if name not in written and old.allowance(resource).quota]
         losers += (name for name, slips in found.items() if (resource, "quota") in slips)
-        return all(name in written and has_same_devices(written[name], resource) for name in losers)
+        return all(name in written and has_other_quota(written[name], resource) for name in losers)
 
     left = {name: [one for one in slips if not is_replaced(name, one[0])] for name, slips in found.items()}
     return {name: slips for name, slips in left.items() if slips}

@@ -1,5 +1,7 @@
 """What a merge patch or a typo does to quotas. Nobody within a quota is evicted, and the condition says why."""
 
+import json
+
 import pytest
 
 from dra_builders.gpu_worlds import NOW
@@ -8,9 +10,11 @@ from dra_cases.command import as_list, dra
 from dra_cli.commands.doctor.job_checks import queue_findings
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.events import ObjectChanged, LeadershipChanged
+from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.crds.holds import HoldSet
-from dra_scheduling.model.crds.queues import Queue, QueueStatus
+from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION, Queue, QueueStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.queue_status import figures_of, queue_status
@@ -180,6 +184,55 @@ def test_a_definition_outlasts_its_queue_until_another_one_has_it_without_a_typo
     site.patch("new", entries(H100))
 
     assert (site.valid(), site.holds) == ("True Valid", [])
+
+
+def test_a_mistyped_name_beside_the_right_selector_voids_no_quota_of_another_queue() -> None:
+    site = Site(BY_MODEL)
+
+    site.patch("llm", entries({**H100, "name": "h10", "quota": 4}, {**L4, "quota": 2}))
+    site.played.api.put(read(pod("llm-5")))
+    site.played.run_for(3600)
+
+    assert (site.played.evictions.done, site.valid(), site.status().gpus.quota) == ([], UNDEFINED, "5")
+
+
+def test_entries_in_the_annotation_are_kept_too() -> None:
+    site = Site(BY_MODEL)
+
+    for listed in (LLM["deviceResources"], [{"name": "h100", "quota": 2}]):
+        annotations = {DEVICE_QUOTAS_ANNOTATION: json.dumps(listed)}
+        site.played.api.put(read(merged(queue("llm", {}), {"metadata": {"annotations": annotations}})))
+        site.played.run_for(1)
+    stored = site.played.api.of(HoldSet)
+    site.restart()
+
+    assert (site.status().gpus.models, site.played.api.of(HoldSet)) == ("h100=2,l4=2", stored)
+
+
+def test_a_standby_that_saw_the_edit_keeps_the_definition_without_any_hold_set() -> None:
+    site = Site(BY_MODEL)
+    standby = Scheduler(DEFAULT_SETTINGS)
+    for value in (*site.objects, read(queue("llm", entries({"name": "h100", "quota": 2})))):
+        standby.observe(ObjectChanged(value), NOW)
+
+    standby.observe(LeadershipChanged(is_leading=True), NOW)
+    standby.decide(NOW)
+
+    assert [standby.cluster.queues.terms("llm").allowance(name).quota / 10**9 for name in ("gpu", "l4")] == [4, 2]
+
+
+def test_a_definition_in_the_hold_of_a_queue_as_release_0_32_stores_it_still_applies() -> None:
+    site = Site(BY_MODEL)
+    site.patch("llm", MISTAKES["mistyped key"][1])
+    (stored,) = site.played.api.of(HoldSet)
+    earlier = {"metadata": {"name": "llm", "annotations": {"unmatched-models": "h100"}}, "spec": LLM}
+    holds = [{"kind": "queue-spec", "id": "llm", "node": "h100", "queue": earlier}]
+    site.played.api.put(read(write(stored) | {"spec": {"holds": holds}}))
+    site.restart()
+
+    assert (site.valid(), site.holds) == ("False ModelNotFound", ["llm"])
+    site.patch("llm", entries({"name": "h100", "quota": 3}, {**L4, "quota": 2}))
+    assert (site.lost_to_vision(), site.holds) == (0, ["definition h100"])
 
 
 BIG = {**H100, "name": "big"}
