@@ -23,6 +23,7 @@ EXPECTED_START = "expected to start by"
 IN_MAINTENANCE = "is in its maintenance"
 SEARCH_CUT = "the search for room reached its limit"
 CAN_USE_ONLY = "the job can use only"
+UNDEFINED_QUOTA = "has a quota of a name that no Queue defines"
 NOT_WORTH_A_MOVE, SO_FAR = "would lose more work than it gains", " so far"
 _END = re.compile(r" until (\S+Z)$")
 _PODS = re.compile(r"\bpods? ((?:[a-z0-9-]+/[a-z0-9.-]*[a-z0-9](?:, | and )?)+)")
@@ -91,6 +92,7 @@ _REMEDIES = {
 _NARROWER_REMEDIES = {
     IN_MAINTENANCE: "wait for its end",
     CAN_USE_ONLY: "lower the quotas to what it can use, set quotas by model, or add devices that suit it",
+    UNDEFINED_QUOTA: "correct that name, or define it",
     NOT_WORTH_A_MOVE + SO_FAR: "wait, since those pods are moved once the idle devices cost more than the move",
     NOT_WORTH_A_MOVE: "wait for those pods to end, or set quotas by model or in whole nodes",
 }

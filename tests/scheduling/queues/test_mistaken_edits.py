@@ -271,6 +271,16 @@ def test_a_quota_of_an_unknown_name_keeps_as_many_gpus_from_others(parent, quota
     assert (site.lost_to_vision(), site.valid()) == (lost, UNDEFINED)
 
 
+def test_a_job_that_waits_for_a_quota_of_an_unknown_name_is_told_so() -> None:
+    site = Site({"llm": entries({"name": "h100", "quota": 5}), "vision": gpus(quota=6)})
+    dump = as_list([*map(write, site.objects), pod("vision-1")])
+
+    said = " ".join(dra("explain", "pod/vision-1", "-f", "-", text=dump).out.split())
+
+    assert "queue llm has a quota of a name that no Queue defines" in said
+    assert "correct that name" in said
+
+
 def test_a_quota_of_an_unknown_name_keeps_replicas_protected() -> None:
     site = Site({**PLAIN, "llm": entries({"name": "h100", "quota": 4})}, **{"dra-scheduler.dev/serves": "true"})
 

@@ -53,6 +53,7 @@ from dra_scheduling.queues.quota_waits import (
     NOT_WORTH_A_MOVE,
     SEARCH_CUT,
     SO_FAR,
+    UNDEFINED_QUOTA,
     QuotaWait,
     QuotaWaitCause,
 )
@@ -228,6 +229,7 @@ class _Trial:
             return found
         excess = self._excess()
         held_by = (
+            self._without_doubts,
             self._without_former_terms,
             self._without_recounted,
             self._without_protected,
@@ -406,6 +408,19 @@ class _Trial:
         def blame(room: _Room) -> _Obstacle:
             hold = _nearest(holds, room)
             return _Obstacle(QuotaWaitCause.HELD_ROOM, f"room on node {hold.node} is held {hold.reason}")
+
+        return blame
+
+    def _without_doubts(self) -> _Blame | None:
+        tree = self._cluster.queues
+        if not (doubted := tree.doubted):
+            return None
+        self._lifted.enter_context(_set_to(tree, "doubted", {}))
+
+        def blame(room: _Room) -> _Obstacle:
+            above = (name for one in room.victims for name in tree.path(one.job.queue) if name in doubted)
+            detail = f"queue {next(above, min(doubted))} {UNDEFINED_QUOTA}, and keeps as many devices"
+            return _Obstacle(QuotaWaitCause.PROTECTED_ABOVE_QUOTA, detail)
 
         return blame
 
