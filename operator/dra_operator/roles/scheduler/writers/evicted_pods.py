@@ -1,11 +1,14 @@
 """Notices that a pod was evicted, by any role or by anybody else, and finds the cause.
 
-The pod's condition `DisruptionTarget` shows that it happened. A promise or a decision of the loop says why; without
-either, its node and the condition do. A pod that is evicted and gone while no replica runs is missed.
+The pod's condition `DisruptionTarget` shows that it happened. A promise or a decision of the loop says why, also an
+earlier leader's; without either, its node and the condition do. A pod that is evicted and gone while no replica runs is
+missed.
 """
 
 from collections.abc import Iterable
 from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from dra_operator.host import wall_time
 from dra_operator.watch.cache import Cache
@@ -25,7 +28,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.eviction_causes import BY_EVICTION_API, DELETED, REMOVALS, EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.kept_queue import kept_queue
-from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod, PodCondition
+from dra_scheduling.model.pods import DISRUPTION_TARGET, EVICTION_DECIDED, Node, Pod, PodCondition
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, DISRUPTION_REASON, has_taint, is_own
 from dra_scheduling.nodeclaims.termination import is_forced_off
 
@@ -36,6 +39,8 @@ DECIDED_SECONDS = 120.0
 SKEW_SECONDS = 2.0
 """Times are stored in whole seconds, and by the clock of the API server."""
 REMOVAL_TAINTS = frozenset({DISRUPTED_TAINT.key, "ToBeDeletedByClusterAutoscaler"})
+UNEXPLAINED = "The Eviction API was called, and the cause is unknown. A descheduler is one possibility."
+"""A promise or a cordon may have come and gone unseen, so this rules out neither."""
 
 
 class _Intent(NamedTuple):
@@ -98,10 +103,8 @@ class EvictedPods:
         if uid in self._ending:
             return None
         self._ending.add(uid)
-        intent = self._intents.get(uid)
-        intent = intent if intent is not None and now <= intent.until else None
-        said = next((one for one in pod.status.conditions if one.type == DISRUPTION_TARGET), None)
-        said = said if said is not None and said.status == "True" else None
+        said, intent = _true_condition(pod, DISRUPTION_TARGET), self._intents.get(uid)
+        intent = intent if intent is not None and now <= intent.until else _noted_intent(pod, said)
         if not is_fresh and (not pod.metadata.is_deleting or pod.status.phase == "Succeeded"):
             return None
         # Binders of 0.31.0 delete without a condition.
@@ -110,7 +113,7 @@ class EvictedPods:
         if intent is not None and (is_by_api or (is_deleted and intent.may_delete)):
             reason, message = intent.reason, intent.message
         elif said is not None:
-            (reason, message), intent = self._outside_cause(pod, said, is_fresh=is_fresh), None
+            (reason, message), intent = self._outside_cause(pod, said), None
         elif why := self._past_grace_period(pod):
             reason, message, intent = EvictionCause.NODE_DRAINED.value, why, None
         else:
@@ -130,19 +133,23 @@ class EvictedPods:
         )
         return PodEvicted(eviction, min(started_at(pod), time), is_guessed=intent is None)
 
-    def _outside_cause(self, pod: Pod, said: PodCondition, *, is_fresh: bool) -> tuple[str, str]:
+    def explained_by(self, evicted: PodEvicted, node: Node | None) -> PodEvicted:
+        """Return an eviction that `may_be_drain`, with what a newer state of its node says about it."""
+        reason, message = self._cause_on(node)
+        return evicted._replace(eviction=replace(evicted.eviction, reason=reason, message=message))
+
+    def _outside_cause(self, pod: Pod, said: PodCondition) -> tuple[str, str]:
         if said.reason != BY_EVICTION_API:
             return said.reason, said.message
-        name, drained = pod.spec.node_name, EvictionCause.NODE_DRAINED.value
-        node = self._cache.get(Node, ObjectKey("", name))
+        return self._cause_on(self._cache.get(Node, ObjectKey("", pod.spec.node_name)))
+
+    def _cause_on(self, node: Node | None) -> tuple[str, str]:
+        drained = EvictionCause.NODE_DRAINED.value
         if node and (why := self._why_removed(node)):
-            return drained, f"Node {name} was drained, {why}."
+            return drained, f"Node {node.name} was drained, {why}."
         if node and node.spec.unschedulable:
-            return drained, f"Node {name} was cordoned and drained."
-        if not is_fresh:
-            # Its promise may be gone, so an earlier scheduler's own eviction looks like anybody else's.
-            return said.reason, "The Eviction API was called before this scheduler started. The cause is unknown."
-        return said.reason, "The Eviction API was called, as by a descheduler. The node was not cordoned."
+            return drained, f"Node {node.name} was cordoned and drained."
+        return BY_EVICTION_API, UNEXPLAINED
 
     def _why_removed(self, node: Node) -> str:
         """Return why the node is on its way out; empty if it is not, or only takes no new pods."""
@@ -178,6 +185,23 @@ class EvictedPods:
             return f"{workload.kind} {key}", str(preemptor)
         uid = workload.uid or (identity_in(self._cache, workload.kind, key) or Pseudonym()).uid
         return Pseudonym(uid, intent.queue).as_a(workload.kind), pod.metadata.uid if pod else ""
+
+
+def may_be_drain(evicted: PodEvicted) -> bool:
+    """Whether the eviction has no cause yet, and is so recent that its node's present state could give one."""
+    return evicted.eviction.reason == BY_EVICTION_API and wall_time() < seconds_of(evicted.time) + DECIDED_SECONDS
+
+
+def _true_condition(pod: Pod, kind: str) -> PodCondition | None:
+    return next((one for one in pod.status.conditions if one.type == kind and one.status == "True"), None)
+
+
+def _noted_intent(pod: Pod, said: PodCondition | None) -> _Intent | None:
+    """Return what a leader has written on the pod, unless that came to nothing long before this eviction."""
+    if said is None or (noted := _true_condition(pod, EVICTION_DECIDED)) is None:
+        return None
+    until = seconds_of(noted.last_transition_time) + DECIDED_SECONDS
+    return _Intent(noted.reason, noted.message, None, until) if _began(pod, said) <= until else None
 
 
 def _disruption_of(claim: NodeClaim) -> str:

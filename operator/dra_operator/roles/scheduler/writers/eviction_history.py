@@ -8,10 +8,11 @@ from msgspec.structs import replace
 
 from dra_kube.api import Api
 from dra_kube.resources import Resource
-from dra_operator.api_resources import EVICTION_RECORDS
+from dra_operator.api.object_requests import decoded, get_or_none
+from dra_operator.api_resources import EVICTION_RECORDS, NODES
 from dra_operator.concurrency import run_all
 from dra_operator.host import wall_time
-from dra_operator.roles.scheduler.writers.evicted_pods import EvictedPods
+from dra_operator.roles.scheduler.writers.evicted_pods import EvictedPods, may_be_drain
 from dra_operator.roles.scheduler.writers.eviction_records import store_record
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.desired_state import DesiredState
@@ -29,7 +30,7 @@ from dra_scheduling.model.crds.eviction_records import (
     PastEviction,
 )
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.wire import KubernetesObject
 
 SWEEP_SECONDS = 3_600.0
@@ -170,15 +171,30 @@ class EvictionHistoryWriter(Writer):
                 unwritten.submit(record.key, Unwritten(dropped_until=dropped))
 
     async def _write(self, key: ObjectKey, unwritten: Unwritten) -> None:
+        changes = await self._with_drains(unwritten.changes)
         stored = self._cache.get(EvictionRecord, key)
         record = stored or EvictionRecord(ObjectMeta(name=key.name, namespace=key.namespace))
         history = tuple(one for one in record.status.history if one.until > unwritten.dropped_until)
-        for change in unwritten.changes:
+        for change in changes:
             history = change.applied_to(history)
         spec = record.spec if record.spec.job.name else replace(record.spec, job=unwritten.workload)
         wanted = replace(record, spec=spec, status=EvictionRecordStatus(unexpired(history, wall_time())))
         if wanted != stored or wanted.is_empty:
             await store_record(self._api, stored, wanted)
+
+    async def _with_drains(self, changes: Iterable[PodEvicted | PodStarted]) -> list[PodEvicted | PodStarted]:
+        """Ask the server about the nodes of unexplained evictions: their watch may be behind that of pods."""
+        found: list[PodEvicted | PodStarted] = []
+        nodes: dict[str, Node | None] = {}
+        for change in changes:
+            if isinstance(change, PodEvicted) and may_be_drain(change):
+                if (name := change.eviction.pods[0].node) not in nodes:
+                    raw = await get_or_none(self._api, NODES.object_path(ObjectKey("", name)))
+                    nodes[name] = None if raw is None else decoded(Node, raw, f"read node {name}")
+                found.append(self._pods.explained_by(change, nodes[name]))
+            else:
+                found.append(change)
+        return found
 
 
 def _awaited(

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.errors import UnclearError
 from dra_operating.loop import on_virtual_clock, running
-from dra_operator.api_resources import EVICTION_RECORDS
+from dra_operator.api_resources import EVICTION_RECORDS, NODES
 from dra_operator.host import HOST, OperatorHost, wall_time
 from dra_operator.roles.scheduler.writers import eviction_history
 from dra_operator.roles.scheduler.writers.eviction_history import EvictionHistoryWriter
@@ -30,11 +30,11 @@ from dra_scheduling.model.crds.bindrequests import BindPromise, BindRequest, Bin
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, EvictionRecordSpec
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import Node, NodeSpec, Pod, PodCondition, PodSpec, PodStatus
+from dra_scheduling.model.pods import EVICTION_DECIDED, Node, NodeSpec, Pod, PodCondition, PodSpec, PodStatus
 from dra_scheduling.model.workloads import ReplicaSet
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, OWN_GROUP
 from dra_scheduling.victims.eviction_backoff import group_record_key
-from dra_scheduling.wire import key_of, read
+from dra_scheduling.wire import key_of, read, write
 
 DAY = 86_400
 BY_API = "EvictionByEvictionAPI"
@@ -69,7 +69,7 @@ class Replica:
         """Let time pass, and the watch of records catch up with all writes."""
         for pause in (0.1, seconds, 0.1, 0.1):
             await asyncio.sleep(pause)
-            stored = list(map(read, self.api.objects.values()))
+            stored = [read(raw) for raw in self.api.objects.values() if raw["kind"] == "EvictionRecord"]
             for gone in self.cache.outdated(EvictionRecord, {one.metadata.uid for one in stored}):
                 self.lose(gone)
                 self.loop_saw += filter(None, [self.specs.for_loop(gone, is_gone=True)])
@@ -128,6 +128,31 @@ async def test_the_evictions_of_others_are_named_and_a_deletion_is_none(node, co
     async with replica() as one:
         one.see(replace(CORDONED, spec=node), deleted(pod("a"), condition), deleted(pod("b", "x", scheduler="other")))
         assert [entry.reason for entry in await one.history()] == expected
+
+
+@pytest.mark.parametrize(("seconds", "expected"), [(1, "NodeDrained"), (600, BY_API)])
+@on_virtual_clock
+async def test_a_cordon_that_the_watch_has_not_shown_explains_a_recent_eviction(seconds, expected):
+    async with replica(is_leading=False) as one:
+        one.see(replace(CORDONED, spec=NodeSpec()), deleted(pod("a")))
+        await one.api.request("POST", NODES.path, write(CORDONED))
+        await asyncio.sleep(seconds)
+        one.take_over()
+        assert [entry.reason for entry in await one.history()] == [expected]
+
+
+@pytest.mark.parametrize(
+    ("age", "expected"),
+    [(1, ("Stale", "it lacks a member")), (600, ("NodeDrained", "Node n1 was cordoned and drained."))],
+)
+@on_virtual_clock
+async def test_the_next_leader_reads_the_cause_from_the_pod_unless_that_decision_came_to_nothing(age, expected):
+    async with replica(is_leading=False) as one:
+        noted = PodCondition(EVICTION_DECIDED, "True", "Stale", "it lacks a member", time_of(wall_time() // 1 - age))
+        victim = deleted(pod("a"))
+        one.see(CORDONED, replace(victim, status=PodStatus("Running", (noted, *victim.status.conditions))))
+        one.take_over()
+        assert [(entry.reason, entry.message) for entry in await one.history()] == [expected]
 
 
 TAINTED = replace(CORDONED, spec=NodeSpec(taints=(DISRUPTED_TAINT,)))
