@@ -127,10 +127,10 @@ def test_a_drifted_machine_stays_closed_across_a_restart_and_goes_after_its_job(
 
 def test_a_closed_machine_takes_the_member_that_its_gang_has_lost_and_no_later_pod() -> None:
     async def story(site: SmallSite) -> None:
-        group = manifest("scheduling.run.ai/v2alpha2", "PodGroup", "gang", {"namespace": "default"})
-        site.server.put(group | {"spec": {"minMember": 2}})
-        owner = {"apiVersion": "example.com/v1", "kind": "Trainer", "name": "train", "uid": "train", "controller": True}
-        member = {"annotations": {"pod-group-name": "gang"}, "ownerReferences": [owner]}
+        meta, spec = {"namespace": "default"}, {"parallelism": 2, "completions": 2, "backoffLimit": 6, "template": {}}
+        site.server.put(manifest("scheduling.run.ai/v2alpha2", "PodGroup", "gang", meta, spec={"minMember": 2}))
+        site.server.put(job := manifest("batch/v1", "Job", "train", meta, spec=spec))
+        member = {"annotations": {"pod-group-name": "gang"}, "ownerReferences": [reference(job)]}
         for name in ("stays", "leaves"):
             site.put_pod(name, 1, 0, member, {})
         await sleep(30)

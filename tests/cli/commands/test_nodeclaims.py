@@ -125,6 +125,24 @@ def test_why_a_node_goes_is_told_and_whatever_else_it_says_of_that() -> None:
     assert why in asked({}, "-o", "table", more=(claim,)).out
 
 
+def test_a_closed_node_says_what_it_waits_for_and_so_do_its_pods() -> None:
+    why = "it has lived for 1h; it goes once its jobs have ended"
+    record = {"reason": "Expired", "message": why, "since": "2026-01-01T00:00:00Z", "nodeClaims": ["c"]}
+    claim: Json = {
+        "apiVersion": "karpenter.sh/v1",
+        "kind": "NodeClaim",
+        "metadata": {"name": "c", "annotations": {"dra-scheduler.dev/closed": json.dumps(record)}},
+        "spec": {"nodeClassRef": {"group": "g", "kind": "K", "name": "n"}, "requirements": []},
+        "status": {"nodeName": "n1"},
+    }
+    spec = {"nodeName": "n1", "schedulerName": "dra-scheduler", "containers": [{"name": "main", "image": "x"}]}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}, "spec": spec}
+    text = json.dumps({"apiVersion": "v1", "kind": "List", "items": [node("n1"), claim, pod]})
+
+    assert listed({}, more=(claim,))["disruption"] == [f"Closed: Expired: {why}"]
+    assert f"n1, which takes no new pods ({why})" in dra("explain", "p", "-f", "-", "-o", "json", text=text).out
+
+
 def test_one_node_claim_tells_which_types_serve_its_pods() -> None:
     types: Json = {"gpu": {"devices": {"a": 1}}, "more": {"devices": {"a": 2}, "price": 3}, "plain": {}}
     world: Json = {
