@@ -20,11 +20,12 @@ from dra_cli.emulation.manifest_reader import Kept, ManifestReader, PodBudget
 from dra_cli.emulation.observed_types import with_observed_types
 from dra_cli.emulation.pod_disruption_budgets import with_budget_statuses
 from dra_cli.emulation.podgroups import dated_groups, derived_groups
+from dra_cli.emulation.replacements import with_replacements
 from dra_cli.emulation.running_pods import bound_in_namespace_queues
 from dra_cli.emulation.storage.volume_claim_templates import claims_for
 from dra_cli.emulation.storage.volume_controller import with_claims_bound
 from dra_cli.emulation.workload_pods import PodMaker
-from dra_cli.manifests.load import RawManifests
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.manifests.names_and_uids import with_uid
 from dra_cli.terminal.problems import InputProblem, each_once
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
@@ -60,7 +61,17 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
     """
     settings = replace(settings, scheduler_names=scheduler_names or settings.scheduler_names, gpu=gpu or settings.gpu)
     settings = replace(settings, features=settings.features.on_server(loaded.server_version))
-    reader = ManifestReader(namespace, kept, settings.scheduler_names, PodBudget(most_pods), settings.opt_in)
+
+    def new_reader() -> ManifestReader:
+        return ManifestReader(namespace, kept, settings.scheduler_names, PodBudget(most_pods), settings.opt_in)
+
+    def refusals(manifest: Manifest) -> list[InputProblem]:
+        (alone := new_reader()).take_written(manifest)
+        return alone.problems
+
+    # Where everything is checked, a second definition in another file is more likely a mistake.
+    loaded, replaced = with_replacements(loaded, namespace, refusals, only_stored=kept is Kept.EVERYTHING)
+    reader = new_reader()
     if loaded.others:
         reader.ignored[NO_OBJECT] = loaded.others
     idle, stored = idle_and_others(loaded, namespace)
@@ -82,6 +93,7 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
         workloads=tuple(reader.workloads),
         now=now or loaded.now or time_after(objects),
         settings=settings,
+        replaced=tuple(one for one in replaced if f"{one.api_version} {one.subject.kind}" not in reader.ignored),
     )
 
 

@@ -20,7 +20,7 @@ from dra_cli.manifests.api_validation.metadata_fields import metadata_faults
 from dra_cli.manifests.api_validation.required_fields import missing_fields
 from dra_cli.manifests.crd_schema import refused_by_schema
 from dra_cli.manifests.input_limits import MOST_PODS
-from dra_cli.manifests.load import Manifest
+from dra_cli.manifests.load import STORED_FILE, Manifest
 from dra_cli.manifests.misspelt_kinds import misspelling
 from dra_cli.manifests.names_and_uids import Names, mapping_of, metadata_of
 from dra_cli.manifests.unknown_fields import built_in_kinds, schema_faults
@@ -50,7 +50,7 @@ CONTROLLERS = (BatchJob, DaemonSet, Deployment, ReplicaSet, ReplicationControlle
 """The kinds that the scheduler reads and that also create pods."""
 _TELLING_KINDS = frozenset({DaemonSet, Namespace, PodDisruptionBudget, PriorityClass})
 """Of their stored objects the reader takes note. No other stored controller keeps its pod template."""
-_STORED = Manifest(file="cluster", raw={})
+_STORED = Manifest(file=STORED_FILE, raw={})
 Faults = tuple[WireFault, ...]
 
 

@@ -13,6 +13,8 @@ FOR_FILES = SchedulingOptions(batch_idle_seconds=0.5, republish_timeout_seconds=
 """Files hold everything at once, so a batch is closed before any pod is tried again. No node is removed."""
 FOR_JOBS = SchedulingOptions(cooldown_seconds=0.0, republish_timeout_seconds=0.0, disruption_interval_seconds=300.0)
 """For a table of jobs. To look for idle nodes at the operator's interval would be nearly all of a replay."""
+LAUNCH_SECONDS = 180.0
+"""How long a simulated machine takes to come up."""
 
 
 def simulated_settings(defaults: SchedulingOptions = FOR_FILES, **given: Any) -> SchedulerSettings:  # noqa: ANN401  values of any setting

@@ -18,6 +18,7 @@ from dra_scheduling.model.metadata.format_versions import format_problems
 from dra_scheduling.wire import KubernetesObject
 
 SERVER_VERSION = "dra-scheduler.dev/kubernetes-version"
+STORED_FILE = "cluster"
 MOST_WARNINGS = 20
 EXPECTED_TIME = "expected a time such as 2026-02-03T04:05:06Z (RFC 3339)"
 TABLE_ADVICE = "a table of jobs is played by `dra simulate CLUSTER --jobs TABLE`"
@@ -83,6 +84,17 @@ def _loaded(found: list[_Found], warnings: list[InputProblem]) -> RawManifests:
         server_version=max(
             (item for item in found if isinstance(item, tuple) and not isinstance(item, InputProblem)), default=None
         ),
+    )
+
+
+def followed_by(first: RawManifests, later: RawManifests) -> RawManifests:
+    """Return the first input with the manifests of further files after its own."""
+    return msgspec.structs.replace(
+        first,
+        manifests=(*first.manifests, *later.manifests),
+        problems=(*first.problems, *later.problems),
+        others=first.others + later.others,
+        warnings=(*first.warnings, *later.warnings),
     )
 
 

@@ -107,11 +107,17 @@ class SimulatedApi:
     def bind(self, assignment: Assignment) -> None:
         """Allocate and reserve the pod's claims, bind it and start it. Its BindRequest keeps its volumes."""
         request = self.write_request(assignment)
-        if (pod := self.allocate(request, assignment.pod)) is not None:
-            ready = replace(pod.status, conditions=(PodCondition(READY, "True"),))
-            pod = with_grant(with_run_limit(pod, assignment.run_limit), assignment.grant)
-            self.put(with_kept_queue(replace(pod, status=ready), assignment.queue))
+        if self.start(request, assignment):
             self.set_phase(request, SUCCEEDED)
+
+    def start(self, request: BindRequest, assignment: Assignment) -> bool:
+        """Store the pod as bound and ready, with its claims; return False if the request does not fit it."""
+        if (pod := self.allocate(request, assignment.pod)) is None:
+            return False
+        ready = replace(pod.status, conditions=(PodCondition(READY, "True"),))
+        pod = with_grant(with_run_limit(pod, assignment.run_limit), assignment.grant)
+        self.put(with_kept_queue(replace(pod, status=ready), assignment.queue))
+        return True
 
     def allocate(self, request: BindRequest, pod: Pod) -> Pod | None:
         """Return the pod as it runs once it is bound, and write its claims; None if the request does not fit it."""

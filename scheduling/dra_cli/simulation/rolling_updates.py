@@ -31,6 +31,10 @@ class RollingUpdate:
         unavailable = scaled_amount(steps.max_unavailable, self._wanted, rounds_up=False)
         self._most, self._least = self._wanted + surge, self._wanted - (unavailable or int(not surge))
 
+    def has(self, key: ObjectKey) -> bool:
+        """Whether this is one of its pods."""
+        return key in self._old or key in self._new
+
     def advance(self, evictions: SimulatedEvictions) -> list[Pod]:
         """Delete the old pods that may go, create new ones, and return the deleted."""
         old, new = ([pod for key in keys if (pod := self._api.get(Pod, key))] for keys in (self._old, self._new))

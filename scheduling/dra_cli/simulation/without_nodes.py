@@ -1,4 +1,4 @@
-"""What if some nodes went away: the library's answer as a table and as JSON."""
+"""Whether the pods of some nodes fit elsewhere without victims, as consolidation asks it, in tables and as JSON."""
 
 from collections.abc import Iterable, Sequence
 
@@ -23,8 +23,7 @@ OPTION = "--without-node"
 
 
 def what_if(cluster: Cluster, nodes: Sequence[str], now: str) -> WhatIf:
-    """Return what would become of the pods on these nodes. Raises `UnusableInputError` for a node that is not there."""
-    refuse_unknown_nodes(nodes, cluster.nodes)
+    """Return where the pods on these nodes would find room."""
     found = simulate_without(cluster, nodes, WhatIfOptions(now=now))
     return replace(found, stuck=_with_node_refusals(cluster, found)) if found.stuck else found
 
@@ -46,7 +45,7 @@ def _with_node_refusals(cluster: Cluster, found: WhatIf) -> tuple[Stuck, ...]:
 
 
 def _explained(cluster: Cluster, stuck: Stuck, asked: PendingPod | Refusal) -> Stuck:
-    if isinstance(asked, Refusal) or not cluster.nodes:
+    if stuck.by_queue or isinstance(asked, Refusal) or not cluster.nodes:
         return stuck
     ranking = asked.pod_class.ranking
     devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
@@ -80,6 +79,7 @@ def what_if_blocks(found: WhatIf, cluster: Cluster) -> list[Block]:
     moves = tuple((str(one.pod.key), _place(one), ", ".join(map(str, one.devices)) or "-") for one in found.moves)
     stuck = tuple((str(one.pod.key), cluster.jobs.named(one.message)) for one in found.stuck)
     return [
+        "If each pod were created again, and nobody made way for it:",
         f"Without {', '.join(found.nodes)}: {verdict}{cost}",
         Table(headers=("POD", "WOULD GO TO", "DEVICES"), rows=tuple(sorted(moves)), style="green"),
         claims_table(sorted(found.created, key=lambda claim: claim.name), Catalogue(cluster)),

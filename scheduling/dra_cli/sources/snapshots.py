@@ -15,7 +15,7 @@ from dra_cli.emulation.complete import complete
 from dra_cli.emulation.ignored_input import mention_ignored
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.emulation.workload_pods import Workload
-from dra_cli.manifests.load import SUFFIXES, load
+from dra_cli.manifests.load import SUFFIXES, RawManifests, load
 from dra_cli.sources.opt_in_policy import setting_for, terms_in_force
 from dra_cli.sources.published_settings import published_in, published_in_views, with_published
 from dra_cli.sources.scheduler_flags import given_settings, queues_in, stored_in
@@ -27,6 +27,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.device_usage import DailyUsage, DeviceUsage
+from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
@@ -44,6 +45,7 @@ T = TypeVar("T")
 ChangeWatcher = Callable[[type[KubernetesObject], ObjectKey, KubernetesObject | None, KubernetesObject | None], None]
 Kinds = Sequence[type[KubernetesObject]]
 MOST_LINES = 3
+DUMPED_KINDS = tuple(kind for kind in KIND_OF if kind is not QueueView)
 
 
 class ReadScope(Enum):
@@ -277,6 +279,16 @@ def snapshots(
         for change in changes:
             snapshot.change(*change)
         yield snapshot
+
+
+def live_manifests(arguments: argparse.Namespace) -> tuple[RawManifests, argparse.Namespace]:
+    """Return what a dump of the cluster would hold, and the arguments with its scheduler's settings.
+
+    Raises `UnusableInputError`.
+    """
+    snapshot = next(snapshots(argparse.Namespace(**vars(arguments) | {"paths": [], "name": None}), DUMPED_KINDS))
+    found = RawManifests(stored=snapshot.objects, now=snapshot.now, server_version=snapshot.server_version)
+    return found, snapshot.arguments
 
 
 def _followed(live: LiveCluster, kinds: Kinds, namespace: str | None, *, partial: bool) -> Iterator[list[Change]]:

@@ -57,12 +57,11 @@ def test_devices_are_named_on_nodes_that_are_there() -> None:
     assert without(world, "n1")["moves"][0]["devices"] == ["a/n2/d"]
 
 
-def test_the_question_changes_nothing_of_the_answer_to_the_other_one() -> None:
+def test_the_rest_of_the_result_is_the_cluster_after_the_drain() -> None:
     world: Json = {**TWO, "pods": {"p": WORKER, "q": {"cpu": 1}}}
-    plain = json.loads(asked(world, "-o", "json").out)
     found = json.loads(asked(world, "-o", "json", "--without-node", "n1").out)
-    del found["withoutNodes"]
-    assert found == plain
+    assert [one["spec"]["selectedNode"] for one in found["bindRequests"]] == ["n2"]
+    assert [(one["pod"], one["reason"]) for one in found["evictions"]] == [("default/p", "NodeRemoval")]
 
 
 def test_a_node_that_cannot_go_is_a_failure_where_that_is_asked_for() -> None:

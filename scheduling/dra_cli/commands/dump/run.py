@@ -6,12 +6,10 @@ import sys
 
 from dra_cli.commands.command import DONE
 from dra_cli.manifests.load import DUMPED_AT, SERVER_VERSION
-from dra_cli.sources.snapshots import Snapshot, snapshots
+from dra_cli.sources.snapshots import DUMPED_KINDS, Snapshot, snapshots
 from dra_cli.terminal.kubectl_yaml import write_yaml
 from dra_cli.terminal.problems import raise_if_any
 from dra_scheduling import __version__
-from dra_scheduling.model.crds.queue_views import QueueView
-from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.metadata.format_versions import DUMP_VERSION, FORMAT_VERSION
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
@@ -25,7 +23,7 @@ def run_dump(arguments: argparse.Namespace) -> int:
 
     Raises `UnusableInputError`.
     """
-    snapshot = next(snapshots(arguments, [kind for kind in KIND_OF if kind is not QueueView]))
+    snapshot = next(snapshots(arguments, DUMPED_KINDS))
     snapshot.mention_shards()
     # Files in which nothing has a time have no present.
     when = {DUMPED_AT: snapshot.now} if snapshot.now else {}

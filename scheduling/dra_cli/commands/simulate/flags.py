@@ -45,6 +45,11 @@ def _add_simulate(simulate: argparse.ArgumentParser) -> None:
         const=str(EXAMPLE),
         help="read the shipped example: ten GPUs, two gangs and two pods (dra install --sample example prints it)",
     )
+    simulate.add_argument(
+        "--live",
+        action="store_true",
+        help="read the cluster first, and show who would be evicted if the files were applied to it",
+    )
     _add_settings(simulate)
     add_now(simulate, "that of the dump, or else just after the last object was created")
     simulate.add_argument("--all-pods", action="store_true", help="schedule the pods of other schedulers, too")
@@ -64,12 +69,18 @@ def _add_simulate(simulate: argparse.ArgumentParser) -> None:
 def _add_settings(command: argparse.ArgumentParser) -> None:
     """Add the flags of `simulate` that `--compare` may change."""
     add_setting_flags(command.add_argument_group("settings of the scheduler"), SIMULATED_SETTINGS)
-    meaning = "show where the pods of this node would go if it were removed; with --jobs, remove it (may be repeated)"
+    meaning = (
+        "show who would be evicted if this node were drained, without files in the live cluster; "
+        "with --jobs, remove it (may be repeated)"
+    )
     add_repeated(command, "--without-node", metavar="NAME", help=meaning)
 
 
 def _settle_simulate(arguments: argparse.Namespace) -> None:
-    if arguments.jobs is None or arguments.paths or arguments.words:
+    has_files = bool(arguments.paths or arguments.words)
+    if arguments.jobs is None and not has_files and (arguments.live or arguments.without_node):
+        arguments.live = True
+    elif arguments.jobs is None or has_files:
         settle_paths(arguments)
     elif Path(arguments.jobs).suffix in {".yaml", ".yml", ".json"}:
         # A dump has both.
@@ -82,7 +93,7 @@ def _settle_simulate(arguments: argparse.Namespace) -> None:
 SIMULATE = Command(
     name="simulate",
     summary="simulate scheduling on files",
-    description="Runs the scheduler on Kubernetes objects, with no cluster, and shows what it would do.",
+    description="Runs the scheduler on files or on a copy of a cluster, and shows what it would do.",
     examples=(
         ("a first look, and why a gang waits", "dra simulate --example --explain fine-tuning-0"),
         ("a folder, with everything in it", "dra simulate -f my-cluster/"),
@@ -90,7 +101,8 @@ SIMULATE = Command(
         ("in a pipeline", "dra simulate cluster.yaml -o json --fail-on-pending"),
         ("which nodes would be launched, and what runs there", "dra simulate cluster.yaml new-job.yaml --launch"),
         ("who would be evicted, and who comes back", "dra dump | dra simulate - new-job.yaml --evict"),
-        ("what if this node went away", "dra dump | dra simulate - --without-node node-7"),
+        ("whom would a drain of this node evict", "dra simulate --without-node node-7"),
+        ("whom would these Queues evict", "dra simulate --live queues.yaml"),
         ("how would last week's jobs have fared", "dra dump | dra simulate - --jobs week.csv"),
         ("what if we bought 8 more nodes", "dra dump | dra simulate - --jobs week.csv --compare nodes=+8"),
     ),

@@ -2,7 +2,7 @@
 
 import argparse
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -12,7 +12,9 @@ from dra_cli.commands.explain.json_output import explanation_as_json
 from dra_cli.commands.explain.text_output import explanation_blocks
 from dra_cli.commands.simulate.flags import simulated_seconds
 from dra_cli.commands.simulate.json_output import result_of
+from dra_cli.commands.simulate.preview_output import foreseen_records, preview_blocks, preview_in_plain_values
 from dra_cli.commands.simulate.text_output import simulation_blocks
+from dra_cli.emulation.complete import complete
 from dra_cli.emulation.ignored_input import ignored_blocks, mention_ignored
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.manifests.load import RawManifests
@@ -23,9 +25,11 @@ from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.reports.explain.wait_summary import WaitSummary, wait_summary
 from dra_cli.reports.fault_rows import fault_records
 from dra_cli.reports.simulation_result import Simulation
+from dra_cli.simulation.cluster import Watcher
+from dra_cli.simulation.preview.play import Preview, preview
 from dra_cli.simulation.simulate import Nodes, Whose, cluster_of, manifests_of, simulate
 from dra_cli.simulation.trace import Trace
-from dra_cli.simulation.without_nodes import what_if, what_if_blocks, what_if_in_plain_values
+from dra_cli.simulation.without_nodes import refuse_unknown_nodes, what_if, what_if_blocks, what_if_in_plain_values
 from dra_cli.sources.shard_filter import mention_shards, shards_among
 from dra_cli.terminal.output import emit
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
@@ -42,15 +46,47 @@ def print_simulation(loaded: RawManifests, arguments: argparse.Namespace) -> boo
     manifests = manifests_of(loaded, arguments)
     if manifests.problems and not manifests.objects:
         raise UnusableInputError(*manifests.problems)
+    whose = Whose.EVERYBODYS if arguments.all_pods else Whose.OURS
+    refuse_unknown_nodes(arguments.without_node, (node.name for node in manifests.of(Node)))
     listener = _listener(manifests, arguments.explain, arguments.namespace)
     with _trace(arguments.trace) as trace:
         watchers = [watcher for watcher in (listener, trace) if watcher is not None]
-        whose = Whose.EVERYBODYS if arguments.all_pods else Whose.OURS
-        nodes = Nodes.LAUNCHED if arguments.launch else Nodes.PLANNED
-        simulation = simulate(manifests, whose, watchers, nodes=nodes, seconds=simulated_seconds(arguments))
-    result = result_of(simulation)
-    blocks = simulation_blocks(simulation, is_wide=arguments.output == "wide", with_hint=listener is None)
+        foreseen = _preview(loaded, manifests, arguments, whose, watchers)
+        nodes, seconds = Nodes.LAUNCHED if arguments.launch else Nodes.PLANNED, simulated_seconds(arguments)
+        simulation = (
+            foreseen.simulation if foreseen else simulate(manifests, whose, watchers, nodes=nodes, seconds=seconds)
+        )
+    result, is_wide = result_of(simulation), arguments.output == "wide"
+    blocks = simulation_blocks(simulation, is_wide=is_wide, with_hint=listener is None, with_evictions=not foreseen)
     blocks += ignored_blocks(manifests, simulation.cluster)
+    result |= _optional_parts(simulation)
+    is_stuck = bool(simulation.pending)
+    if arguments.without_node:
+        before = cluster_of(manifests, whose)
+        found = what_if(before, arguments.without_node, manifests.now)
+        result["withoutNodes"] = what_if_in_plain_values(found)
+        blocks += what_if_blocks(found, before)
+        is_stuck |= not found.is_possible
+    if foreseen is not None:
+        result["evictions"] = foreseen_records(foreseen)
+        result["preview"] = preview_in_plain_values(foreseen, manifests)
+        blocks += preview_blocks(foreseen, manifests)
+        is_stuck |= bool(foreseen.blocked)
+    if listener is not None:
+        explanation = listener.in_the_end(simulation)
+        summary = _summary(simulation, explanation, manifests)
+        result["explanation"] = explanation_as_json(explanation, summary)
+        blocks += explanation_blocks(explanation, summary, simulation.cluster.jobs.named)
+    emit(result, blocks, arguments.output, sys.stdout)
+    raise_if_any(manifests.problems)
+    mention_ignored(manifests)
+    mention_shards(shards_among(manifests.of(Node), SHARD_LABEL), SHARD_LABEL, "simulate `dra dump --shard NAME`")
+    return is_stuck
+
+
+def _optional_parts(simulation: Simulation) -> dict[str, object]:
+    """Return the keys of the result that appear only with content."""
+    result: dict[str, object] = {}
     total, used = plugin_totals(simulation.cluster)
     if total:
         result["devicePluginGPUs"] = {"total": total, "allocated": used}
@@ -62,23 +98,31 @@ def print_simulation(loaded: RawManifests, arguments: argparse.Namespace) -> boo
         result["faults"] = faults
     if simulation.choices:
         result["victimSearches"] = msgspec.to_builtins(simulation.choices)
-    is_stuck = bool(simulation.pending)
-    if arguments.without_node:
-        before = cluster_of(manifests, whose)
-        found = what_if(before, arguments.without_node, manifests.now)
-        result["withoutNodes"] = what_if_in_plain_values(found)
-        blocks += what_if_blocks(found, before)
-        is_stuck |= not found.is_possible
-    if listener is not None:
-        explanation = listener.in_the_end(simulation)
-        summary = _summary(simulation, explanation, manifests)
-        result["explanation"] = explanation_as_json(explanation, summary)
-        blocks += explanation_blocks(explanation, summary, simulation.cluster.jobs.named)
-    emit(result, blocks, arguments.output, sys.stdout)
-    raise_if_any(manifests.problems)
-    mention_ignored(manifests)
-    mention_shards(shards_among(manifests.of(Node), SHARD_LABEL), SHARD_LABEL, "simulate `dra dump --shard NAME`")
-    return is_stuck
+    return result
+
+
+def _preview(
+    loaded: RawManifests,
+    manifests: LoadedManifests,
+    arguments: argparse.Namespace,
+    whose: Whose,
+    watchers: Sequence[Watcher],
+) -> Preview | None:
+    """Return what follows from a change, and what would happen without it too; None if the input is no change."""
+    files = {one.file for one in manifests.replaced}
+    if not (files or arguments.without_node or arguments.live):
+        return None
+    found = preview(manifests, arguments.without_node, whose, watchers, seconds=arguments.seconds)
+    if not found.needs_comparison:
+        return found
+    if not (files or arguments.without_node):
+        files = {one.file for one in loaded.manifests}
+    if files:
+        rest = msgspec.structs.replace(
+            loaded, manifests=tuple(one for one in loaded.manifests if one.file not in files)
+        )
+        manifests = complete(rest, arguments.namespace, manifests.now, settings=manifests.settings)
+    return found.compared(preview(manifests, whose=whose, seconds=found.seconds).times)
 
 
 def _summary(simulation: Simulation, explanation: Explanation, manifests: LoadedManifests) -> WaitSummary | None:

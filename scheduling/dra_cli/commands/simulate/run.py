@@ -6,7 +6,7 @@ Files are read before the scheduler is imported, which takes longer than to refu
 import argparse
 
 from dra_cli.commands.command import DONE, SAYS_NO
-from dra_cli.manifests.load import load
+from dra_cli.manifests.load import followed_by, load
 from dra_cli.terminal.problems import UnusableInputError, each_once
 
 
@@ -18,6 +18,11 @@ def run_simulate(arguments: argparse.Namespace) -> int:
     loaded = load(arguments.paths)
     if loaded.problems and not loaded.manifests:
         raise UnusableInputError(*each_once(loaded.problems))
+    if vars(arguments).get("live"):
+        from dra_cli.sources.snapshots import live_manifests  # noqa: PLC0415  see above
+
+        cluster, arguments = live_manifests(arguments)
+        loaded = followed_by(cluster, loaded)
     if vars(arguments).get("jobs") is None:
         from dra_cli.commands.simulate.manifest_run import print_simulation  # noqa: PLC0415  see above
 

@@ -14,7 +14,9 @@ from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.cycle.status.wait_messages import message_maker
 
 
-def simulation_blocks(simulation: Simulation, *, is_wide: bool = False, with_hint: bool = False) -> list[Block]:
+def simulation_blocks(
+    simulation: Simulation, *, is_wide: bool = False, with_hint: bool = False, with_evictions: bool = True
+) -> list[Block]:
     """Return where pods go, which nodes are made for which others, which stay and why, and the figures.
 
     A pending pod has the message of its condition. `is_wide` gives the whole message, and counts the search steps.
@@ -43,7 +45,7 @@ def simulation_blocks(simulation: Simulation, *, is_wide: bool = False, with_hin
         Table(headers=("POD", "WAITS FOR"), rows=waiting, style="cyan"),
         Table(headers=("PENDING POD", "WHY"), rows=_pending_rows(simulation, is_wide=is_wide), style="yellow"),
         *(f"To ask about a pod, add: --explain {one.pod.key}" for one in simulation.pending[:1] if with_hint),
-        evictions_table(simulation.evictions, simulation.start),
+        evictions_table(simulation.evictions if with_evictions else (), simulation.start),
         spared_table(simulation.choices),
         faults_table(fault_records(simulation.cluster)),
         gang_tables(simulation.gang_states)[0],

@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_cli.emulation.simulated_settings import FOR_JOBS
+from dra_cli.emulation.simulated_settings import FOR_JOBS, LAUNCH_SECONDS
 
 
 class ReplayOptions(msgspec.Struct, frozen=True, kw_only=True):
@@ -14,7 +14,7 @@ class ReplayOptions(msgspec.Struct, frozen=True, kw_only=True):
     """A job saves its work at this interval from its start; 0 is never."""
     annotates_checkpoints: bool = False
     """Whether jobs report their checkpoints to the scheduler."""
-    launch_seconds: float = 180.0
+    launch_seconds: float = LAUNCH_SECONDS
     disruption_seconds: float = FOR_JOBS.disruption_interval_seconds
     """How often nodes to remove are looked for, where the settings do not say it."""
     keeps_settings: bool = False

@@ -3,19 +3,22 @@
 from argparse import Namespace
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
-from functools import partial
+from functools import cache, partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from dra_cli.emulation.complete import in_order
 from dra_cli.emulation.ignored_input import ignored_parts
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.emulation.loaded_manifests import LoadedManifests
+from dra_cli.emulation.loaded_manifests import LoadedManifests, subject_of
 from dra_cli.manifests.load import RawManifests
+from dra_cli.reports.eviction_rows import PodEviction
 from dra_cli.reports.instance_type_tables import claims_table
 from dra_cli.reports.simulation_result import devices_text
+from dra_cli.simulation.preview.play import preview
+from dra_cli.simulation.preview.queue_changes import queue_changes
 from dra_cli.simulation.simulate import manifests_of, simulate
-from dra_cli.simulation.whatif.changed_queues import queue_changes, replaced_queues, with_former_queues
 from dra_cli.simulation.whatif.forks import Fork
 from dra_cli.simulation.whatif.pasted_manifest import value_of
 from dra_cli.simulation.whatif.pasted_waits import wait_summaries
@@ -56,14 +59,13 @@ def answers(question: WhatIfQuestion, loaded: RawManifests, warm: WarmCluster | 
 
     With a `warm` cluster each simulation runs in a copy of this process. Raises `UnusableInputError`.
     """
-    stored, replaced = replaced_queues(loaded)
-    manifests = _manifests(question, replace(loaded, stored=stored))
+    manifests = _manifests(question, loaded)
     if problems := [one for one in manifests.problems if one.file == PASTED]:
         raise UnusableInputError(*problems)
     own, waiting = _own_and_waiting(manifests)
-    changes = tuple(queue_changes(replaced, manifests.of(Queue)))
+    changes = tuple(queue_changes(manifests))
     # A workload often comes with a copy of its queue.
-    queues = {one.queue for one in changes} if own else {key.name for key in _pasted(manifests, Queue)}
+    queues = {one.queue for one in changes} if own else _queue_names(loaded)
     known = WhatIfAnswer(waiting=len(waiting), queues=changes)
 
     def with_it(frozen: Sequence[Pod] = ()) -> Callable[[], _Result]:
@@ -72,9 +74,10 @@ def answers(question: WhatIfQuestion, loaded: RawManifests, warm: WarmCluster | 
     def without_it(frozen: Sequence[Pod] = ()) -> Callable[[], _Result]:
         return _begun(lambda: _Played(bare(), (), frozen, queues, warm).result(), warm)
 
+    @cache
     def bare() -> LoadedManifests:
         if all(isinstance(value_of(one.raw), Queue) for one in loaded.manifests):
-            return with_former_queues(manifests, replaced)
+            return _with_former_queues(manifests)
         return _manifests(question, RawManifests(stored=loaded.stored))
 
     is_long = len(waiting) * len(manifests.of(Node)) > MOST_TRIES
@@ -90,22 +93,61 @@ def answers(question: WhatIfQuestion, loaded: RawManifests, warm: WarmCluster | 
     # Without pods of its own, all that a manifest does shows only in the comparison.
     if own:
         yield _answer(replace(known, depth=WhatIfDepth.IN_LINE), played)
-    yield _answer(known, played, without_it()())
+    yield (compared := _answer(known, played, without_it()()))
+    yield from _with_later_victims(compared, manifests, bare(), warm) if queues else ()
 
 
 def _manifests(question: WhatIfQuestion, loaded: RawManifests) -> LoadedManifests:
     flags = vars(question.arguments) | {"namespace": question.namespace, "now": question.now}
-    # No time passes here, so a delay would hide the victims.
-    return manifests_of(loaded, Namespace(**flags | {"reclaim_delay_seconds": 0.0}))
+    return manifests_of(loaded, Namespace(**flags))
 
 
-def _pasted(manifests: LoadedManifests, kind: type[Pod | Queue]) -> set[ObjectKey]:
-    return {one.key for one, file in manifests.files.items() if file == PASTED and one.kind == KIND_NAMES[kind]}
+def _queue_names(loaded: RawManifests) -> set[str]:
+    return {value.name for one in loaded.manifests if isinstance(value := value_of(one.raw), Queue)}
+
+
+def _with_former_queues(manifests: LoadedManifests) -> LoadedManifests:
+    """Return the cluster as it is without the pasted Queues. No controller reads them, so none has to run again."""
+    kept = (
+        one for one in manifests.objects if not isinstance(one, Queue) or manifests.files[subject_of(one)] != PASTED
+    )
+    former = (queue for queue, _ in manifests.queue_edits())
+    return replace(manifests, objects=in_order((*kept, *former)), replaced=())
+
+
+def _with_later_victims(
+    answer: WhatIfAnswer, manifests: LoadedManifests, unchanged: LoadedManifests, warm: WarmCluster | None
+) -> Iterator[WhatIfAnswer]:
+    """Yield the answer with the pods that `dra simulate` names for the change, if time makes a difference."""
+
+    def changed() -> tuple[float, list[tuple[str, WhatIfVictim]]]:
+        found = preview(manifests, warm=warm)
+        evictions = sorted((one.eviction for one in found.evictions), key=lambda one: one.pod.key)
+        return found.seconds, [(one.pod.metadata.uid, _victim(found.simulation.cluster, one)) for one in evictions]
+
+    seconds, victims = _begun(changed, warm)()
+    anyway = _begun(lambda: preview(unchanged, seconds=seconds, warm=warm).times, warm)() if victims else {}
+    if (caused := tuple(victim for uid, victim in victims if uid not in anyway)) != answer.victims:
+        yield replace(answer, victims=caused)
+
+
+def _victim(cluster: Cluster, eviction: PodEviction) -> WhatIfVictim:
+    return WhatIfVictim(
+        pod=eviction.pod.key,
+        node=eviction.pod.spec.node_name,
+        queue=cluster.jobs.job_of(eviction.pod).charged_queue if cluster.queues else "",
+        reason=eviction.reason,
+        preemptor=str(eviction.preemptor or ""),
+    )
+
+
+def _pasted_pods(manifests: LoadedManifests) -> set[ObjectKey]:
+    return {one.key for one, file in manifests.files.items() if file == PASTED and one.kind == KIND_NAMES[Pod]}
 
 
 def _own_and_waiting(manifests: LoadedManifests) -> tuple[list[Pod], list[Pod]]:
     """Return the pods of the manifest, and those that wait already."""
-    pasted = _pasted(manifests, Pod)
+    pasted = _pasted_pods(manifests)
     names = {key.name for key in pasted}
     own, waiting, schedulers = [], [], manifests.settings.scheduler_names
     for pod in manifests.of(Pod):
@@ -130,7 +172,7 @@ class _Result(NamedTuple):
     notes: tuple[str, ...]
 
 
-def _begun(play: Callable[[], _Result], warm: WarmCluster | None) -> Callable[[], _Result]:
+def _begun[T](play: Callable[[], T], warm: WarmCluster | None) -> Callable[[], T]:
     """Return a function that waits for the result. A simulation uses the warm cluster up, so it gets a copy."""
     return play if warm is None else Fork(lambda: (play(),)).result
 
@@ -168,8 +210,10 @@ class _Played:
         queues: AbstractSet[str],
         warm: WarmCluster | None,
     ) -> None:
-        self._manifests, self._own = manifests, own
-        self.simulation = found = simulate(manifests, frozen=partial(_skipped, frozen, queues), warm=warm)
+        # No time passes here, so a delay would hide the victims.
+        settings = replace(manifests.settings, eviction=replace(manifests.settings.eviction, reclaim_delay_seconds=0.0))
+        self._manifests, self._own = replace(manifests, settings=settings), own
+        self.simulation = found = simulate(self._manifests, frozen=partial(_skipped, frozen, queues), warm=warm)
         outcomes: tuple[Assignment | PodCondition, ...] = (*found.assignments, *found.nominations, *found.pending)
         self.outcomes = {one.pod.key: one for one in outcomes}
         self._message_of = message_maker(found.cluster)
@@ -189,7 +233,7 @@ class _Played:
                 if key not in own
             },
             own=own,
-            victims=tuple(self._victims()),
+            victims=tuple(_victim(found.cluster, one) for one in found.evictions),
             spared=searches[-1].spared if searches else {},
             node_claims=claims_table(found.node_claims, Catalogue(found.cluster)),
             nominees=[[one.key for one in nominees_of(claim)] for claim in found.node_claims],
@@ -220,17 +264,6 @@ class _Played:
             same = (owner.uid if owner else job.key, row.message) if row.message else pod.key
             rows.setdefault(same, []).append(row)
         return tuple(replace(first, more=len(others)) for first, *others in rows.values())
-
-    def _victims(self) -> Iterator[WhatIfVictim]:
-        cluster = self.simulation.cluster
-        for one in self.simulation.evictions:
-            yield WhatIfVictim(
-                pod=one.pod.key,
-                node=one.pod.spec.node_name,
-                queue=cluster.jobs.job_of(one.pod).charged_queue if cluster.queues else "",
-                reason=one.reason,
-                preemptor=str(one.preemptor or ""),
-            )
 
 
 def _skipped(waiting: Sequence[Pod], queues: AbstractSet[str], cluster: Cluster) -> Sequence[Pod]:

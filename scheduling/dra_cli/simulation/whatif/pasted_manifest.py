@@ -50,10 +50,8 @@ def beside(loaded: RawManifests, namespace: str, stored: Sequence[KubernetesObje
     cluster = _Existing(stored, {str(metadata_of(raw).get("name")) for raw in named})
     new, problems = [], list[InputProblem]()
     for manifest, raw in zip(loaded.manifests, named, strict=True):
-        if isinstance(queue := cluster.namesake(raw), Queue):
-            # Its age decides among equal queues.
-            metadata = {**metadata_of(raw), "creationTimestamp": queue.metadata.creation_timestamp}
-            new.append(replace(manifest, raw={**raw, "metadata": metadata}))
+        if isinstance(cluster.namesake(raw), Queue):
+            new.append(manifest)
         elif not cluster.has_equal(raw):
             new.append(manifest)
             problems += cluster.clashes(raw)

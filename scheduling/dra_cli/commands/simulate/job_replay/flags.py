@@ -23,7 +23,13 @@ KUBE_LIKE_CHANGES = "scoring=kube close-attributes=none reservation=off no-repai
 """They turn off what kube-scheduler lacks, except that gangs start whole, and leave quotas to an admission."""
 MOST_NODES = 100_000
 MOST_FAILURES = 1_000
-NOT_WITH_JOBS = {"explain": "--explain", "trace": "--trace", "seconds": "--for", "all_pods": "--all-pods"}
+NOT_WITH_JOBS = {
+    "explain": "--explain",
+    "trace": "--trace",
+    "seconds": "--for",
+    "all_pods": "--all-pods",
+    "live": "--live",
+}
 SYNONYMS = {
     "node": "nodes",
     "reservation": "reservation-seconds",

@@ -16,7 +16,7 @@ from dra_cli.commands.simulate.job_replay.text_output import replay_blocks, show
 from dra_cli.emulation.ignored_input import mention_ignored
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.emulation.simulated_settings import FOR_JOBS, simulated_settings
-from dra_cli.manifests.load import RawManifests, load
+from dra_cli.manifests.load import RawManifests, followed_by, load
 from dra_cli.simulation.job_replay import starting_cluster as changed_cluster
 from dra_cli.simulation.job_replay.baseline import baseline_of
 from dra_cli.simulation.job_replay.options import DEFAULT_OPTIONS, ReplayOptions
@@ -119,7 +119,7 @@ def _replay(
     loaded: RawManifests, table: JobTable, run: argparse.Namespace, name: str, notes: dict[str, None]
 ) -> JobReplay:
     is_first = name == AS_GIVEN
-    manifests = manifests_of(changed_cluster.overlaid(loaded, load(run.overlays), run.namespace), run, FOR_JOBS)
+    manifests = manifests_of(followed_by(loaded, load(run.overlays)), run, FOR_JOBS)
     raise_if_any(manifests.problems)
     if is_first or run.overlays:
         mention_ignored(manifests)
