@@ -10,7 +10,7 @@ from dra_cases.command import as_list, dra
 from dra_cli.commands.doctor.job_checks import queue_findings
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.events import ObjectChanged, LeadershipChanged
+from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.crds.holds import HoldSet
