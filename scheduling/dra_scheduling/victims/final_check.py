@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.collisions import Collision, Contested
 from dra_scheduling.cluster.missing_nodes import MissingNodes
+from dra_scheduling.cluster.restarts import REFUSED_BY_QUEUE, queue_refusals
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.gangs.foreign_members import is_shared
@@ -222,6 +223,9 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     running = [one for one in victims if one.pod.spec.node_name]
     moved = rights.moved_among(units)
     yield from (f"{one.pod.key}: {NO_PLACE}" for one in occupants_of(moved) if one.uid not in found.moves)
+    going = [one.pod for one in occupants_of(moved) if one.pod.spec.node_name and one.hold is None]
+    ended = (one.pod for one in running if one.uid not in found.moves)
+    yield from (f"{key} {REFUSED_BY_QUEUE}" for key in queue_refusals(cluster, going, gone=ended))
     undone = undone_moves(cluster, preemptor, found.assignments, units, found.moves)
     yield from (f"{unit.occupants[0].pod.key}: {UNDONE}" for unit in undone)
     for unit in (unit for unit in units if unit not in moved):

@@ -140,7 +140,7 @@ def test_a_closed_node_says_what_it_waits_for_and_so_do_its_pods() -> None:
     text = json.dumps({"apiVersion": "v1", "kind": "List", "items": [node("n1"), claim, pod]})
 
     assert listed({}, more=(claim,))["disruption"] == [f"Closed: Expired: {why}"]
-    assert f"n1, which takes no new pods ({why})" in dra("explain", "p", "-f", "-", "-o", "json", text=text).out
+    assert f"n1, which takes no new pods ({why})" in dra("explain", "pod/p", "-f", "-", "-o", "json", text=text).out
 
 
 def test_one_node_claim_tells_which_types_serve_its_pods() -> None:

@@ -5,6 +5,7 @@ from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.replays import team
 from dra_cases.victim_worlds import VictimWorld
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT, RECLAIM
@@ -15,6 +16,7 @@ from dra_scheduling.victims.final_check import ForJob, Stranded, eviction_refusa
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import preemptor_of
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, BudgetPolicy
+from dra_scheduling.wire import read
 
 OWN = {"runs": "a", "gpus": 1, "queue": "q", "moves": True}
 WORLD = {
@@ -150,3 +152,17 @@ def test_a_stale_gang_passes_only_below_its_minimum_as_a_whole_and_within_budget
     pods = pods_named(cluster, names)
 
     assert eviction_refusal(cluster, Stranded(cluster.jobs.job_of(pods[0]), pods), DEFAULT_EVICTION, NOW) == refusal
+
+
+@pytest.mark.parametrize(("limit", "refusal"), [(2, ""), (1, "would not be admitted by its queue again")])
+def test_no_pod_is_moved_whose_queue_has_lost_the_room_for_it_since_the_search(limit, refusal):
+    pods = {"left": {**OWN, "started": 1}, "right": {**OWN, "runs": "b", "started": 1}, "h": {"gpus": 2, "queue": "p"}}
+    world = {"nodes": {"a": {"gpus": 2}, "b": {"gpus": 2}}, "quotas": {"p": 2, "q": 2}, "pods": pods}
+    occupants = Occupants(cluster := VictimWorld(objects_of(world)).scheduler.cluster)
+    preemptor = preemptor_of(cluster, decide_pods(cluster, pods_named(cluster, "h")).outcomes)
+    found = find_victims(occupants, preemptor, DEFAULT_EVICTION, NOW).victims
+    cluster.apply(read(team("q", limit, limit)))
+
+    said = eviction_refusal(cluster, ForJob(occupants, preemptor, found), DEFAULT_EVICTION, NOW)
+
+    assert (len(found.moves), refusal in said, bool(said)) == (1, True, bool(refusal))

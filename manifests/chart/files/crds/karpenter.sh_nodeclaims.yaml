@@ -203,7 +203,7 @@ spec:
                         type: string
                         format: date-time
                 expireAfter:
-                  description: How long a node lives, counted from its creation, or Never.
+                  description: How long the node takes new pods, counted from its creation, or Never.
                   type: string
                   default: 720h
                   pattern: ^(([0-9]+(s|m|h))+|Never)$

@@ -235,14 +235,17 @@ spec:
                                 type: string
                                 format: date-time
                         expireAfter:
-                          description: How long a node lives, counted from its creation, or Never.
+                          description: >-
+                            How long a node takes new pods, counted from its creation, or Never. It is removed once its
+                            jobs have ended.
                           type: string
                           default: 720h
                           pattern: ^(([0-9]+(s|m|h))+|Never)$
                         terminationGracePeriod:
                           description: >-
-                            How long the drain of a node may take. It overrides their own grace periods,
-                            PodDisruptionBudgets and karpenter.sh/do-not-disrupt. Unset, it waits as long as it takes.
+                            How long an expired or drifted node waits for its jobs, and how long a drain may take. It
+                            overrides the pods' own grace periods, PodDisruptionBudgets and karpenter.sh/do-not-disrupt.
+                            Unset, both wait as long as it takes.
                           type: string
                           pattern: ^([0-9]+(s|m|h))+$
                 disruption:
