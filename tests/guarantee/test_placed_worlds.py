@@ -63,6 +63,17 @@ WORLDS = {
         on("0", "spare", "Deployment", "c", 1, priority=PLACEHOLDER, model="h100"),
         Wish("new", "Gang", "a", size=3),
     ),
+    "a sibling fills the department's limit with another model": world(
+        (NodeSet("n0", 4, model="h100"), NodeSet("n1", 4, model="l4")),
+        [
+            QueueSet("lab", 4, limit=4),
+            of_models("a", 0, 4)._replace(parent="lab"),
+            of_models("b", 0, 0)._replace(parent="lab"),
+            of_models("c", 4, 0),
+        ],
+        on("00", "lent", "Job", "b", 2, model="h100"),
+        Wish("new", "Pod", "a", gpus=2, model="l4"),
+    ),
     "a placeholder and a job go rather than a service": world(
         2,
         [("a", 8), ("b", 0), ("c", 8)],

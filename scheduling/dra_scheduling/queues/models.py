@@ -26,7 +26,7 @@ class Models:
         self.only_limited = self.by_name.keys() - self.with_quota
         """Nobody has a quota of these, so one queue's limit takes no guarantee from the others."""
         self.of_gpu = [name for name, one in self.by_name.items() if not one.device_classes]
-        self._instead_of_gpu = [name for name in self.of_gpu if name in self.with_quota]
+        self.instead_of_gpu = [name for name in self.of_gpu if name in self.with_quota]
 
     def __bool__(self) -> bool:
         return bool(self.by_name)
@@ -35,7 +35,7 @@ class Models:
         """Return what is held against quotas and fair shares: a GPU counts as its model, if that has quotas."""
         if not self.by_name or self.by_name.keys().isdisjoint(amounts):
             return amounts
-        covered = min(sum(amounts.get(name, 0) for name in self._instead_of_gpu), amounts.get(GPU, 0))
+        covered = min(sum(amounts.get(name, 0) for name in self.instead_of_gpu), amounts.get(GPU, 0))
         return {name: one for name, one in plus(amounts, {GPU: covered}, -1).items() if name not in self.only_limited}
 
     def completed(self, terms: QueueTerms, children: Iterable[QueueTerms]) -> QueueTerms:
@@ -44,6 +44,6 @@ class Models:
         below = list(children)
         for name in self.with_quota:
             quotas[name] = terms.allowance(name).quota or sum(one.allowance(name).quota for one in below)
-        quotas[GPU] = terms.allowance(GPU).quota or sum(quotas[name] for name in self._instead_of_gpu)
+        quotas[GPU] = terms.allowance(GPU).quota or sum(quotas[name] for name in self.instead_of_gpu)
         implied = {name: terms.allowance(name)._replace(quota=min(one, INFINITE)) for name, one in quotas.items()}
         return replace(terms, allowances={**terms.allowances, **implied})

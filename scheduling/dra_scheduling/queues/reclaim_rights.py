@@ -15,6 +15,7 @@ An excess counts only in a resource that the job asks for and the victim uses. F
 `memory` count only while queues ask for more than there is, or to evict a pod without devices. A written quota of them
 protects such a pod, even -1 outside of the default queue; an ancestor's does so against jobs outside of it. While a
 ResourceSlice is missing, a share or partition may be charged as a whole GPU, and nothing is evicted for that excess.
+Below an ancestor whose limit of GPUs keeps out a job within its quota, an excess of any model counts.
 
 A quota of -1 is as large as the limit, unless that is 0. Quota that a lower limit keeps idle does not count against the
 parent's. Under a lowered limit, a parent's own pods have what its children's quotas leave of it. A preemptible job that
@@ -74,6 +75,8 @@ class Reclaimer(msgspec.Struct, frozen=True, kw_only=True):
     """The models with quotas that it may get, while its place is unknown. It has a right if it does for any one."""
     counts_siblings: bool = False
     """Whether what its siblings borrow counts against it even within its own quota."""
+    full_ancestors: frozenset[str] = frozenset()
+    """Those whose limit of GPUs it would exceed although it is within its quota. Only for a tree with models."""
     others: OtherJobs = no_other_jobs
     lower: LowerJobs = no_lower_jobs
     shortage: NodeLoss | None = None
@@ -178,10 +181,11 @@ class ReclaimRights:
             return _refusal("WithinQuota", f"queue {queue} {what} {_IF_ALL}")
         return _refusal("WithinQuota", f"queue {queue} {what if is_cut else 'has not borrowed what the job needs'}")
 
-    @property
-    def demand(self) -> Amounts:
-        """What the job may reclaim for."""
-        return self._demand
+    def claimed_from(self, queue: str) -> Collection[str]:
+        """Return what the job asks for, and all models of GPUs if the queue fills a limit that is in its way."""
+        if not (full := self._reclaimer.full_ancestors) or full.isdisjoint(self._path(queue)):
+            return self._demand
+        return list(dict.fromkeys((*self._demand, *self._table.tree.models.instead_of_gpu)))
 
     def tally(self) -> VictimTally:
         """Return an empty set of victims."""
@@ -255,10 +259,12 @@ class ReclaimRights:
         over = self._above_quota(victim, self.taken_from(other.name, taken))[1]
         if self._is_unwritten(victim, over) or self._is_within_quota(own, over):
             return fallen
-        instead = self._passed_on(victim, GPU if victim.amounts.get(GPU) else min(over))
-        lost = self._table.tree.models.judged(instead or victim.amounts)
-        weighed = [name for name in lost if balance.unit(name) == GPU or name in over.keys() - _OF_NODES]
-        weighed = weighed or [name for name in lost if name in over]
+        lost = self._table.tree.models.judged(victim.amounts)
+        weighed = balance.weighed(lost, over, other.held, other.entitled)
+        units = set(map(balance.unit, weighed))
+        if units and (instead := self._passed_on(victim, GPU if GPU in units else min(units))):
+            lost = self._table.tree.models.judged(instead)
+            weighed = balance.weighed(lost, over, other.held, other.entitled)
         fall, loser = dict[str, int](), other.name
         for queue in self._with_own_share(victim, weighed):
             before = other if queue == other.name else self._below[queue]
@@ -432,7 +438,8 @@ class ReclaimRights:
         if parent not in self._guaranteed:
             tree, charges = self._table.tree, self._table.charges
             own, children = self._table.deserved(parent), tree.children(parent)
-            sums = {name: sum(usable_quota(tree, charges, one, name) for one in children) for name in self._demand}
+            names = self.claimed_from(parent)
+            sums = {name: sum(usable_quota(tree, charges, one, name) for one in children) for name in names}
             covered = (name for name, amount in sums.items() if min(amount, INFINITE) <= own[name])
             self._guaranteed[parent] = frozenset(covered)
         return self._guaranteed[parent]
@@ -459,7 +466,7 @@ class ReclaimRights:
         Where devices change hands, that is only what `ShareTable.counts`.
         """
         held = self._table.tree.models.judged(victim.amounts)
-        common = [name for name in self._demand if held.get(name)]
+        common = [name for name in self.claimed_from(victim.queue) if held.get(name)]
         if _OF_NODES.issuperset(common) and not (self._asks_for_gpus and GPU in victim.amounts):
             return common
         ample = self._table.uncounted(victim.amounts)

@@ -3,10 +3,11 @@
 A job above its quota has no guarantee. Without this rule, one GPU that it only borrows could end a gang of 16 whose
 queue is one GPU above its share, and leave the other 15 idle.
 
-All models of GPUs are added up. Any other resource is weighed by itself, cpu and memory only if no device is at stake.
+Only what is scarce is weighed: a queue loses no share of something that it can have as much of as it likes. All models
+of GPUs are added up. Any other resource is weighed by itself, cpu and memory only if no scarce device is at stake.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Container, Iterable
 from itertools import groupby
 from typing import NamedTuple
 
@@ -70,6 +71,16 @@ class ShareBalance:
     def unit(self, resource: str) -> str:
         """Return the resource in which this one is weighed."""
         return GPU if resource in self._table.tree.models.of_gpu else resource
+
+    def weighed(self, lost: Amounts, over: Container[str], held: Amounts, entitled: Amounts) -> list[str]:
+        """Return the resources in which a loss is weighed, for a queue that has `held` so much and is `over` quotas.
+
+        A resource is also scarce if only a limit or a few suitable devices keep the queue's share below what it holds.
+        """
+        contended = self._table.contended
+        scarce = {self.unit(name) for name in lost if name in contended or held.get(name, 0) > entitled.get(name, 0)}
+        found = [name for name in lost if self.unit(name) in scarce and (name in over or self.unit(name) == GPU)]
+        return [name for name in found if name not in NODE_RESOURCES] or found
 
     def fall(self, lost: Amounts, left: Amounts, entitled: Amounts) -> Amounts:
         """Return, by `unit`, how much of what a queue has `lost` was within its share, if it has so much `left`."""

@@ -79,3 +79,35 @@ def test_only_jobs_gain_that_can_use_the_freed_gpus(model: str, victims: list[st
     world.run(1)
 
     assert world.victims == victims
+
+
+def sharing(node: dict, **sizes: tuple[dict, ...]) -> list[str]:
+    """Return the victims on a node that two queues without quotas share. The last pod of b waits."""
+    terms = {"resources": {name: {"quota": 0, "limit": -1, "overQuotaWeight": 1} for name in ("cpu", "memory")}}
+    pods = {
+        f"{queue}{at}": {"queue": queue, "runs": "n", **size}
+        for queue, some in sizes.items()
+        for at, size in enumerate(some)
+    }
+    del pods[f"b{len(sizes['b']) - 1}"]["runs"]
+    world = ReplacingWorld({"nodes": {"n": node}, "quotas": {"a": terms, "b": terms}, "pods": pods, "measure": {}})
+    world.settle()
+    return sorted(world.victims)
+
+
+@pytest.mark.parametrize("gpus", [0, 1])
+@pytest.mark.parametrize("scarce", ["memory", "cpu"])
+def test_only_what_is_scarce_is_weighed(scarce: str, gpus: int) -> None:
+    def size(parts: int, others: int) -> dict:
+        amounts = {"cpu": others, "memory": others} | {scarce: parts}
+        return {"cpu": amounts["cpu"], "memory": f"{amounts['memory']}Gi", "gpus": gpus * others}
+
+    assert sharing(size(8, 16), a=(size(4, 3), size(2, 3)), b=(size(2, 1), size(2, 1))) == ["a1"]
+
+
+def test_a_second_resource_that_is_scarce_too_is_weighed() -> None:
+    def size(cpu: int, memory: int) -> dict:
+        return {"cpu": cpu, "memory": f"{memory}Gi"}
+
+    # The memory would get more even, but a would fall 5 CPUs below its share of 8, and b gains only 1.
+    assert sharing(size(16, 8), a=(size(3, 4), size(6, 2)), b=(size(7, 2), size(1, 2))) == []
