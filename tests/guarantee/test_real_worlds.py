@@ -8,7 +8,7 @@ from dra_cases.command import dra
 from dra_guarantee.as_file import write_world
 from dra_guarantee.campaign import run
 from dra_guarantee.judge import OWED, judge
-from dra_guarantee.real_worlds import FEATURES, TENANTS, kinds_of, world_of
+from dra_guarantee.real_worlds import BY_TENS, FEATURES, TENANTS, kinds_of, world_of
 from dra_guarantee.sizes import smallest
 from dra_histories import play
 from dra_histories.checker import events as ev
@@ -16,6 +16,7 @@ from dra_histories.checker.books import Books
 from dra_histories.checker.promise.quotas import Quotas
 from dra_histories.checker.room import bind_faults
 
+KINDS = [*FEATURES, TENANTS, *BY_TENS.values()]
 SAMPLE = range(10, 18)
 KEPT = {
     "a quota outweighs the order among priorities that go anyway": 45,
@@ -54,11 +55,11 @@ def test_worlds_have_12_to_60_nodes_and_gangs_of_up_to_16_pods():
 
     assert (min(len(one.nodes) for one in plans), max(len(one.nodes) for one in plans)) == (12, 60)
     assert max(one.size for plan in plans for one in plan.wishes if not one.places) == 16
-    assert {name for seed in range(60) for name in kinds_of(seed)} == {*FEATURES, TENANTS}
+    assert {name for seed in range(100) for name in kinds_of(seed)} == {*KINDS}
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("feature", [*FEATURES, TENANTS])
+@pytest.mark.parametrize("feature", KINDS)
 def test_the_first_work_fits_its_nodes_and_limits_and_the_quotas_fit_the_cluster(feature):
     plan, books = world_of(next(seed for seed in range(100) if feature in kinds_of(seed))), Books()
     placed = {one.name for one in plan.wishes if one.places}

@@ -4,6 +4,7 @@ That work starts without the scheduler, which keeps a world cheap, and lets it b
 """
 
 from collections import Counter
+from math import ceil
 from random import Random
 
 from dra_guarantee.draft import REST_SECONDS
@@ -33,7 +34,12 @@ FEATURES = {
 """Each with the share of the worlds that draw it."""
 TENANTS = "a tenant's added members"
 """Every tenth world has them, by a last digit that leaves the kept and known worlds as they are."""
-NOT_WITH_MODELS = {"MIG", "a NodePool", "missing nodes"}
+FULL_DEPARTMENT, FRACTIONS = "a department at its limit", "nodes full of shares or partitions"
+BY_TENS = {5: FULL_DEPARTMENT, 9: FRACTIONS}
+"""So has every tenth world one of these, by the digit before the last."""
+NOT_WITH_MODELS = {"MIG", "a NodePool", "missing nodes", FRACTIONS}
+FRACTION_NODES, FRACTION_CARDS = 3, 4
+SHARED_RACK = 1
 NODE_COUNTS = (12, 12, 12, 14, 16, 16, 16, 20, 20, 24, 24, 32, 40, 60)
 FIRST_RACK = 10
 """In some racks before this one, the histories' GPUs can be shared."""
@@ -47,6 +53,7 @@ MOST_REPLICAS = 6
 def kinds_of(seed: int) -> list[str]:
     dice = Random(f"real kinds {seed}")
     drawn = [name for name, share in FEATURES.items() if dice.random() < share] + [TENANTS] * (seed % 10 == 7)
+    drawn += (name for digit, name in BY_TENS.items() if seed // 10 % 10 == digit)
     return [one for one in drawn if "models" not in drawn or one not in NOT_WITH_MODELS]
 
 
@@ -64,6 +71,8 @@ class _Draft:
         self.teams = list("abcdef"[: dice.randint(3, 6)])
         self.nodes = self._nodes()
         self.free = {one.name: [one.gpus, NODE_CPUS, NODE_GIB] for one in self.nodes}
+        for node in self.nodes[:FRACTION_NODES] if FRACTIONS in kinds else ():
+            self.free[node.name][0] -= FRACTION_CARDS
         self.quotas, self.used, self.safe = Counter(), Counter(), Counter()
         self.replicas = Counter[str]()
         self.wishes: list[Wish] = []
@@ -81,6 +90,8 @@ class _Draft:
             self._fill(model)
         if "MIG" in kinds:
             self._add_partitions()
+        if FRACTIONS in kinds:
+            self._add_fractions()
         # After the youngest work has started, or that would run on a node that is gone.
         self.steps += (
             Step(CLAIMS_AT - AGES[-1] + 10, dice.choice(["drain", "drain", "lose"]), one.name) for one in lost
@@ -110,9 +121,13 @@ class _Draft:
         dice = self.dice
         count, per_rack, sizes = dice.choice(NODE_COUNTS), dice.choice([4, 4, 6, 8]), dice.choice([(8,), (8,), (8, 4)])
         racks = [(dice.choice(sizes), self.models[at % len(self.models)]) for at in range(count)]
-        has_dra = not {"DRA", "MIG"}.isdisjoint(self.kinds)
+        has_dra = not {"DRA", "MIG", FRACTIONS}.isdisjoint(self.kinds)
         nodes = ((f"n{at}", at // per_rack, *racks[at // per_rack]) for at in range(count))
-        return [NodeSet(name, size, has_dra, rack=FIRST_RACK + rack, model=model) for name, rack, size, model in nodes]
+        found = [NodeSet(name, size, has_dra, rack=FIRST_RACK + rack, model=model) for name, rack, size, model in nodes]
+        if FRACTIONS in self.kinds:
+            way = {"has_mig": True} if dice.random() < 0.5 else {"rack": SHARED_RACK}
+            found[:FRACTION_NODES] = (one._replace(**way) for one in found[:FRACTION_NODES])
+        return found
 
     def _fill(self, model: str) -> None:
         """Divide the model's GPUs, and let others use what the team a and perhaps b leave of their quotas."""
@@ -225,6 +240,19 @@ class _Draft:
             halves = Wish("halves", "Job", team, gpus=0.5, size=dice.choice([3, 5, 8]), cpus=2, is_sweep=True)
             self._submit(halves._replace(has_claims=True, is_mig=True), "", CLAIMS_AT - 500)
 
+    def _add_fractions(self) -> None:
+        """Let several teams fill the first cards of the first nodes with halves.
+
+        Most are bare pods, since a world takes ten times as long if dozens of victims come back and search in turn.
+        """
+        dice, left = self.dice, 2 * FRACTION_NODES * FRACTION_CARDS
+        while left:
+            halves = Wish("halves", "Pod", dice.choice(self.teams[1:]), gpus=0.5, cpus=2)
+            if left >= 4 and dice.random() < 0.15:
+                halves = halves._replace(kind="Gang", size=(size := dice.randint(2, 4)), surplus=dice.randrange(size))
+            left -= halves.size
+            self._submit(halves._replace(has_claims=True, is_mig=self.nodes[0].has_mig), "", CLAIMS_AT - 500 - left)
+
     def _queues(self) -> list[QueueSet]:
         dice, queues = self.dice, {}
         for team in self.teams:
@@ -233,10 +261,17 @@ class _Draft:
         for team in dice.sample(self.teams, 2) if "limits" in self.kinds else ():
             used = sum(self.used[team, one] for one in self.models)
             queues[team] = queues[team]._replace(limit=max(queues[team].quota, int(used), 1) + dice.choice([0, 0, 4]))
-        if "a queue tree" not in self.kinds:
+        if FULL_DEPARTMENT in self.kinds:
+            # The claims of a then need victims in its department, whichever make the room.
+            children = ["a", *dice.sample(self.teams[2:], max(dice.randint(1, len(self.teams) - 2) - 1, 1))]
+            quota = sum(queues[one].quota for one in children)
+            used = sum(self.used[team, model] for team in children for model in self.models)
+            parent = QueueSet("dept", quota, limit=max(quota, ceil(used)))
+        elif "a queue tree" in self.kinds:
+            children = dice.sample(self.teams, dice.randint(2, len(self.teams) - 1))
+            parent = QueueSet("dept", sum(queues[one].quota for one in children))
+        else:
             return [*queues.values()]
-        children = dice.sample(self.teams, dice.randint(2, len(self.teams) - 1))
-        parent = QueueSet("dept", sum(queues[one].quota for one in children))
         return [parent, *(one._replace(parent="dept" * (one.name in children)) for one in queues.values())]
 
     def _claim(self, team: str, time: int, *, is_above: bool, serves: bool) -> None:

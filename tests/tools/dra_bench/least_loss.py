@@ -8,7 +8,8 @@ from dra_guarantee.campaign import ratios, summaries
 from dra_guarantee.real_worlds import kinds_of
 from dra_histories.checker.promise.wrongful import Loss
 
-WORLDS = 1000
+FIRST, WORLDS = 200_000, 1000
+"""These are not the seeds of the default campaign, whose failures have shaped the scheduler."""
 SAY_EVERY = 100
 AS_GOOD = 1.01
 COLUMNS = ("reclaims", "count", "within 1 % of the least, %", "median", "p95", "in sum", "passed on, % of ours")
@@ -36,11 +37,11 @@ ROWS: Mapping[str, Callable[[Reclaim], bool]] = {
 
 def measure(say: Say, size: int = WORLDS) -> list[Reclaim]:
     """Play so many worlds, on all cores."""
-    found = []
-    for seed, (_, _, losses) in enumerate(summaries(range(size), None if size > SAY_EVERY else 1, "real")):
+    found, seeds = [], range(FIRST, FIRST + size)
+    for seed, (_, _, losses) in zip(seeds, summaries(seeds, None if size > SAY_EVERY else 1, "real"), strict=True):
         found += (Reclaim(seed, one) for one in losses)
-        if (seed + 1) % SAY_EVERY == 0:
-            say(f"{seed + 1} of {size} worlds")
+        if (played := seed + 1 - FIRST) % SAY_EVERY == 0:
+            say(f"{played} of {size} worlds")
     return found
 
 

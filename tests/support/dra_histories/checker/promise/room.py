@@ -107,19 +107,22 @@ class Room:
     ) -> list[Counter[int]]:
         """Return the GPUs, the CPUs and the GiB that each variable frees. A shared GPU is free once all shares go.
 
-        For a job that asks for a share itself, they count as gone anyway.
+        For a job that asks for a share itself, it is free once enough of them go.
         """
         cards, cpus, memory, shared = Counter[int](), Counter[int](), Counter[int](), {}
+        most, kept = 1 - min(max(self.ask.sizes), 1) if self.ask.is_fraction else 0, loads(staying, node.name)
         for pod, variable in goes.items():
             cards[variable] += 0 if self._books.has_tainted_gpu(pod) else int(pod.made.gpus)
             cpus[variable] += pod.gang.workload.cpus
             memory[variable] += pod.gang.workload.memory
-            if pod.made.gpus < 1 and pod.devices and not (self.ask.is_fraction or node.has_plugin):
-                shared.setdefault(card(pod.devices[0]), []).append(variable)
-        for name in (one for one in shared if one not in {*node.tainted, *loads(staying, node.name)}):
-            cards[free := program.variable()] = 1
-            for variable in shared[name]:
-                program.at_most([(free, 1), (variable, -1)], 0)
+            if pod.made.gpus < 1 and pod.devices and not node.has_plugin:
+                shared.setdefault(card(pod.devices[0]), []).append((variable, pod.made.gpus))
+        for name in (one for one in shared if one not in node.tainted and kept[one] <= most):
+            if (excess := kept[name] + sum(size for _, size in shared[name]) - most) > 0:
+                cards[free := program.variable()] = 1
+                program.at_least([*shared[name], (free, -excess)], 0)
+                for variable, _ in () if most else shared[name]:
+                    program.at_most([(free, 1), (variable, -1)], 0)
         return [cards, cpus, memory]
 
     def _place(
