@@ -44,6 +44,11 @@ def job_title(cluster: Cluster, pod: Pod) -> str:
     return str(cluster.jobs.name_of(cluster.jobs.job_of(pod).key))
 
 
+def charged_queue(cluster: Cluster, pod: Pod) -> str:
+    """Return the queue that pays for a pod of the cluster, empty if none does."""
+    return cluster.jobs.job_of(pod).charged_queue if cluster.queues and cluster.jobs.is_ours(pod) else ""
+
+
 def choice_of(cluster: Cluster, found: Victims) -> VictimChoice:
     """Return the result of a search in plain values."""
     return VictimChoice(

@@ -1,7 +1,7 @@
 """Evictions in simulated time: the Eviction API with its budgets, grace periods, and owners that replace their pods."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from math import inf
 from typing import Protocol
 
@@ -68,6 +68,8 @@ class SimulatedEvictions:
         self._since: dict[str, float] = {}
         """By pod UID, when a taint was first seen on one of its devices."""
         self.owner: PodOwner | None = None
+        self.watchers: list[Callable[[Pod], None]] = []
+        """Called with each evicted pod once it terminates."""
         self._new_promises: dict[ObjectKey, BindRequest] = {}
         self._terminating: dict[ObjectKey, Pod] = {}
         self._tainting: set[tuple[type, ObjectKey]] = set()
@@ -136,9 +138,15 @@ class SimulatedEvictions:
         if is_staying(pod) and (is_forced or self._budgets_allow([pod])):
             self._evict(PodEviction(pod=pod, reason=reason, time=self._api.time))
 
+    def cancel_replacement(self, pod: Pod) -> bool:
+        """Keep an evicted pod from coming back under its name, and return whether it would have."""
+        was_due = pod.metadata.uid in self._to_replace
+        self._to_replace.discard(pod.metadata.uid)
+        return was_due
+
     def scale_down(self, pod: Pod) -> None:
         """Delete a pod that its owner no longer wants."""
-        self._to_replace.discard(pod.metadata.uid)
+        self.cancel_replacement(pod)
         if not pod.spec.node_name:
             self._api.delete(pod)
         elif not pod.metadata.is_deleting:
@@ -224,6 +232,8 @@ class SimulatedEvictions:
         else:
             self._note(eviction)
         self._terminate(pod, BY_EVICTION)
+        for watcher in self.watchers:
+            watcher(pod)
 
     def _terminate(self, pod: Pod, *conditions: PodCondition) -> None:
         for budget in self._budgets_of(pod):

@@ -20,6 +20,8 @@ from dra_builders import manifests
 from dra_builders.gpu_worlds import GPU_CLASS, gpu_classes, gpu_manifests, queue
 from dra_builders.gpu_worlds import NOW as SECONDS
 from dra_builders.queue_lines import line_world
+from dra_builders.shorthand import merged
+from dra_cases.command import dra
 from dra_cases.web_sites import NOW, site_of_files, site_of_objects
 from dra_cli.__main__ import main
 from dra_cli.emulation.complete import complete
@@ -255,6 +257,23 @@ def test_a_larger_quota_says_who_would_start_and_who_would_be_evicted():
     assert [(one.queue, one.reason, one.preemptor) for one in found.victims] == [
         ("b", "Reclaim", str(found.others[0].pod))
     ]
+
+
+def test_a_changed_queue_has_the_victims_that_the_command_names_even_if_they_go_later(tmp_path):
+    guarded = queue("b", {"quota": 0, "spec": {"reclaimMinRuntime": "2h"}})
+    runs = pod("runs", nodeName="n") | {"status": {"phase": "Running", "startTime": NOW}}
+    pods = [
+        merged(one, {"metadata": {"labels": {"kai.scheduler/queue": name}}})
+        for one, name in ((runs, "b"), (pod("new"), "a"))
+    ]
+    objects, edit = (node("n"), queue("a", {"quota": 0, "limit": 0}), guarded, *pods), queue("a", {"quota": 2})
+    (file := tmp_path / "edit.json").write_text(text_of(edit))
+
+    named = json.loads(dra("simulate", "-", str(file), "--now", NOW, text=text_of(*objects)).out)["evictions"]
+
+    shown = [(str(one.pod), one.reason, one.preemptor) for one in answer(cluster(*objects), edit).victims]
+    assert shown == [(one["pod"], one["reason"], one["for"]) for one in named]
+    assert shown == [("default/runs", "Reclaim", "default/new")]
 
 
 def test_a_smaller_quota_lets_another_queue_reclaim():

@@ -138,13 +138,13 @@ dra replay:
 
 dra simulate:
   intro: It prints a `SimulationResult`. The keys from `podGroups` on appear only if they have content.
-  from: [commands.simulate.json_output:result_of, commands.simulate.manifest_run:print_simulation]
+  from: [commands.simulate.json_output:result_of, commands.simulate.manifest_run:_optional_parts, commands.simulate.manifest_run:print_simulation]
   keys:
     apiVersion, kind: The format.
     bindRequests, nodeClaims: Lists of whole Kubernetes objects, new or changed.
     nominations: ["Each `pod` that waits for a `nodeClaim`, or for pods to leave a `node`.", commands.simulate.json_output:_nomination]
     pending: ["Each other `pod` that waits, with its `message` and [`reasons`](messages.md#why-a-pod-waits). A reason whose `nodes` is 0 is one of the pod itself, or of planned nodes.", reasons=commands.explain.json_output:reasons_in_plain_values]
-    evictions: ["The evicted pods. The `reason` is [one of the scheduler's](messages.md#why-a-pod-was-evicted), `DeviceTaint` for a `NoExecute` taint, or `NodeRemoval` for a drain.", reports.eviction_rows:eviction_record]
+    evictions: ["The evicted pods. The `reason` is [one of the scheduler's](messages.md#why-a-pod-was-evicted), `DeviceTaint` for a `NoExecute` taint, `NodeRemoval` for a drain, or `WorkloadFailed`. Only a [preview](cli.md#previews) has the keys from `queue` on: `anyway` says whether the pod would go without the change too, and its `replacement` is `Runs` (on `newNode`), `Waits` or `Gone`.", reports.eviction_rows:eviction_record, commands.simulate.preview_output:_record]
     queues: The final queues, as `dra queues` prints them.
     devices: How many DRA devices there are.
     stats: The size of the simulation.
@@ -153,7 +153,8 @@ dra simulate:
     faults: [The pods on faulty devices or nodes., reports.fault_rows:fault_records]
     volumes: ["The pods' volumes. The `state` is `Bound`, `ToBind` or `ToProvision`.", reports.volume_claims:VolumeRow]
     victimSearches: ["Each search for victims. `spared` counts the other pods by the reason why they stay.", reports.eviction_rows:VictimChoice]
-    withoutNodes: ["For `--without-node`: whether it is `possible`, the `moves`, the `stuck` pods, and the needed `nodeClaims` with their hourly `price`.", simulation.without_nodes:what_if_in_plain_values, moves=simulation.without_nodes:_move]
+    withoutNodes: ["For `--without-node`, if each pod were created again and nobody else evicted: whether it is `possible`, the `moves`, the `stuck` pods, and the needed `nodeClaims` with their hourly `price`.", simulation.without_nodes:what_if_in_plain_values, moves=simulation.without_nodes:_move]
+    preview: ["For a preview, whose end the other keys describe: the simulated `seconds`, the `replaced` objects, the changed fields of Queues, and the pods at which a drain is `blocked`.", commands.simulate.preview_output:preview_in_plain_values, queueChanges=simulation.preview.queue_changes:QueueChange, blocked=commands.simulate.preview_output:_blocked]
     explanation: For `--explain`, the keys of [`dra explain`](#dra-explain).
 
 dra explain:

@@ -2,15 +2,18 @@
 
 from collections.abc import Iterator, Sequence
 
+import msgspec
+
 from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject
 from dra_cli.reports.eviction_rows import eviction_record
+from dra_cli.simulation.preview.drain import BlockedPod
 from dra_cli.simulation.preview.play import Fate, ForeseenEviction, Preview
 from dra_cli.simulation.preview.queue_changes import queue_changes
 from dra_cli.terminal.output import Block, Table, counted, span_text
 from dra_scheduling.basics.refusals import in_short
 
 SHOWN = 5
-_COLUMNS = ("NODE", "REASON", "FOR", "AFTER", "ITS REPLACEMENT")
+_COLUMNS = ("QUEUE", "NODE", "REASON", "FOR", "AFTER", "ITS REPLACEMENT")
 
 
 def foreseen_records(preview: Preview) -> list[dict[str, object]]:
@@ -21,6 +24,7 @@ def foreseen_records(preview: Preview) -> list[dict[str, object]]:
 
 def _record(one: ForeseenEviction, start: float) -> dict[str, object]:
     return eviction_record(one.eviction, start) | {
+        "queue": one.queue,
         "anyway": one.anyway is not None,
         "replacement": str(one.fate),
         "newNode": one.new_node,
@@ -32,12 +36,13 @@ def preview_in_plain_values(preview: Preview, manifests: LoadedManifests) -> dic
     return {
         "seconds": int(preview.seconds),
         "replaced": sorted({str(one.subject) for one in manifests.replaced}),
-        "queueChanges": [
-            {"queue": one.queue, "field": one.field, "before": one.before, "after": one.after}
-            for one in queue_changes(manifests)
-        ],
-        "blocked": [{"pod": str(one.pod.key), "message": one.message} for one in preview.blocked],
+        "queueChanges": msgspec.to_builtins(list(queue_changes(manifests))),
+        "blocked": list(map(_blocked, preview.blocked)),
     }
+
+
+def _blocked(one: BlockedPod) -> dict[str, str]:
+    return {"pod": str(one.pod.key), "message": one.message}
 
 
 def preview_blocks(preview: Preview, manifests: LoadedManifests) -> Iterator[Block]:
@@ -62,7 +67,8 @@ def _row(one: ForeseenEviction, start: float) -> tuple[str, ...]:
     eviction = one.eviction
     fate = {Fate.RUNS: f"runs on {one.new_node}", Fate.WAITS: "waits", Fate.GONE: "none"}[one.fate]
     cause = eviction.reason, str(eviction.preemptor or "-")
-    return str(eviction.pod.key), eviction.pod.spec.node_name, *cause, span_text(int(eviction.time - start)), fate
+    victim = str(eviction.pod.key), one.queue or "-", eviction.pod.spec.node_name
+    return *victim, *cause, span_text(int(eviction.time - start)), fate
 
 
 def _verdict(preview: Preview, caused: Sequence[ForeseenEviction]) -> str:

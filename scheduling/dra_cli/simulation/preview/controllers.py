@@ -54,8 +54,7 @@ class Controllers:
         """By UID, the pods that go with their workload, and whether it starts again."""
         self._newly_doomed: list[ObjectKey] = []
         self._foreign: dict[ObjectKey, Pod] = {}
-        self._answered = len(self._evictions.done)
-        """How many of the evictions have been answered."""
+        self._evictions.watchers.append(self._evicted)
         self._api.watchers.append(self._observe)
 
     def next_time(self) -> float:
@@ -90,7 +89,7 @@ class Controllers:
             self._doom(lambda other: other.metadata.is_controlled_by(uid), pod, restarts=False)
         if uid in self._doomed:
             if not self._doomed[uid]:
-                self._give_up(pod)
+                self._take_over(pod)
         elif job:
             self._lose(job, pod)
         elif owner and owner.kind in _AT_ONCE and not any(one.has(pod.key) for one in self._played.updates):
@@ -142,26 +141,19 @@ class Controllers:
     def _replacement_of(self, pod: Pod) -> Sequence[KubernetesObject]:
         """Return a new pod and its claims, under another name since the old pod may still be there."""
         first, number = self._lineage.get(pod.key, (pod.key.name, 0))
-        self._give_up(pod)
-        if not self._api.cluster.jobs.is_replaced(pod) or number >= MOST_REPLACEMENTS:
+        if not self._take_over(pod) or number >= MOST_REPLACEMENTS:
             return ()
         key = self._successors[pod.key] = pod.key._replace(name=f"{first}-new{number + 1}")
         self._lineage[key] = first, number + 1
         return self._api.copy_of(pod, key.name)
 
-    def _give_up(self, evicted: Pod) -> None:
-        """See to it that the terminating pod does not come back under its name."""
-        self._evictions.scale_down(self._api.get(Pod, evicted.key) or evicted)
+    def _take_over(self, evicted: Pod) -> bool:
+        """Keep the pod from coming back under its name, and return whether its owner replaces it."""
         self._played.outcomes.pop(evicted.key, None)
+        return self._evictions.cancel_replacement(evicted)
 
     def _observe(self, value: KubernetesObject, *, exists: bool) -> None:
-        if not isinstance(value, Pod):
-            return
-        # An eviction is listed just before its pod begins to terminate.
-        if value.metadata.is_deleting and self._answered < len(self._evictions.done):
-            self._answered += 1
-            self._evicted(self._evictions.done[-1].pod)
-        if scheduler_of(value) not in self._api.cluster.scheduler_names:
+        if isinstance(value, Pod) and scheduler_of(value) not in self._api.cluster.scheduler_names:
             self._foreign.pop(value.key, None)
             if exists and not (value.spec.node_name or value.is_finished or is_tied_to_node(value)):
                 self._foreign[value.key] = value

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
+from functools import partial
 from math import inf
 
 import msgspec
@@ -10,7 +11,7 @@ from msgspec.structs import replace
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.emulation.simulated_settings import LAUNCH_SECONDS
 from dra_cli.emulation.storage.immediate_provisioner import with_immediate_volumes
-from dra_cli.reports.eviction_rows import PodEviction
+from dra_cli.reports.eviction_rows import PodEviction, charged_queue
 from dra_cli.reports.simulation_result import Simulation
 from dra_cli.simulation.cluster import EVICTION_HORIZON_SECONDS, SimulatedCluster, Watcher
 from dra_cli.simulation.node_life_cycle import DRAIN, SimulatedNodes
@@ -19,7 +20,6 @@ from dra_cli.simulation.preview.drain import BlockedPod, Drain
 from dra_cli.simulation.rolling_updates import rolling_updates
 from dra_cli.simulation.simulate import Whose, begun, simulation_of
 from dra_scheduling.cycle.warm_cluster import WarmCluster
-from dra_scheduling.model.pods import Pod
 
 QUIET_SECONDS = 3_600.0
 """It ends no sooner after the last eviction. That covers the fixed delays, as of a Job's back-off or a Queue's move."""
@@ -35,9 +35,10 @@ class Fate(StrEnum):
 
 
 class ForeseenEviction(msgspec.Struct, frozen=True, kw_only=True):
-    """An eviction, the `fate` of the pod's replacement, and its node. `anyway` is the time without the change."""
+    """An eviction, and the `fate` of the pod's replacement. `anyway` is the time of the eviction without the change."""
 
     eviction: PodEviction
+    queue: str
     fate: Fate
     new_node: str = ""
     anyway: float | None = None
@@ -89,6 +90,8 @@ def preview(
     played.updates = rolling_updates(played.api)
     nodes, controllers = SimulatedNodes(played, played.scheduler, LAUNCH_SECONDS), Controllers(played)
     drain, api, quiet = Drain(played, drained), played.api, _quiet_seconds(played)
+    queues: list[str] = []
+    played.evictions.watchers.append(lambda pod: queues.append(charged_queue(played.cluster, pod)))
     while True:
         following, grace_end = played.advance()
         has_acted = nodes.next_time() <= api.time
@@ -105,7 +108,7 @@ def preview(
     return Preview(
         simulation=simulation_of(played, manifests.objects),
         seconds=lasting,
-        evictions=tuple(_foreseen(one, controllers.successor_of(one.pod)) for one in played.evictions.done),
+        evictions=tuple(map(partial(_foreseen, controllers), played.evictions.done, queues, strict=True)),
         drained=tuple(drained),
         blocked=tuple(drain.blocked()),
     )
@@ -121,9 +124,8 @@ def _quiet_seconds(played: SimulatedCluster) -> float:
     return max(QUIET_SECONDS, max(delays) + EVICTION_HORIZON_SECONDS)
 
 
-def _foreseen(eviction: PodEviction, successor: Pod | None) -> ForeseenEviction:
-    if successor is None:
-        return ForeseenEviction(eviction=eviction, fate=Fate.GONE)
-    if successor.metadata.is_deleting or not successor.spec.node_name:
-        return ForeseenEviction(eviction=eviction, fate=Fate.WAITS)
-    return ForeseenEviction(eviction=eviction, fate=Fate.RUNS, new_node=successor.spec.node_name)
+def _foreseen(controllers: Controllers, eviction: PodEviction, queue: str) -> ForeseenEviction:
+    successor = controllers.successor_of(eviction.pod)
+    node = "" if successor is None or successor.metadata.is_deleting else successor.spec.node_name
+    fate = Fate.GONE if successor is None else Fate.RUNS if node else Fate.WAITS
+    return ForeseenEviction(eviction=eviction, queue=queue, fate=fate, new_node=node)

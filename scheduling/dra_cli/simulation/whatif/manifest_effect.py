@@ -13,7 +13,7 @@ from dra_cli.emulation.ignored_input import ignored_parts
 from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.emulation.loaded_manifests import LoadedManifests, subject_of
 from dra_cli.manifests.load import RawManifests
-from dra_cli.reports.eviction_rows import PodEviction
+from dra_cli.reports.eviction_rows import PodEviction, charged_queue
 from dra_cli.reports.instance_type_tables import claims_table
 from dra_cli.reports.simulation_result import devices_text
 from dra_cli.simulation.preview.play import preview
@@ -122,8 +122,8 @@ def _with_later_victims(
 
     def changed() -> tuple[float, list[tuple[str, WhatIfVictim]]]:
         found = preview(manifests, warm=warm)
-        evictions = sorted((one.eviction for one in found.evictions), key=lambda one: one.pod.key)
-        return found.seconds, [(one.pod.metadata.uid, _victim(found.simulation.cluster, one)) for one in evictions]
+        by_pod = sorted(found.evictions, key=lambda one: one.eviction.pod.key)
+        return found.seconds, [(one.eviction.pod.metadata.uid, _victim(one.eviction, one.queue)) for one in by_pod]
 
     seconds, victims = _begun(changed, warm)()
     anyway = _begun(lambda: preview(unchanged, seconds=seconds, warm=warm).times, warm)() if victims else {}
@@ -131,11 +131,11 @@ def _with_later_victims(
         yield replace(answer, victims=caused)
 
 
-def _victim(cluster: Cluster, eviction: PodEviction) -> WhatIfVictim:
+def _victim(eviction: PodEviction, queue: str) -> WhatIfVictim:
     return WhatIfVictim(
         pod=eviction.pod.key,
         node=eviction.pod.spec.node_name,
-        queue=cluster.jobs.job_of(eviction.pod).charged_queue if cluster.queues else "",
+        queue=queue,
         reason=eviction.reason,
         preemptor=str(eviction.preemptor or ""),
     )
@@ -233,7 +233,7 @@ class _Played:
                 if key not in own
             },
             own=own,
-            victims=tuple(_victim(found.cluster, one) for one in found.evictions),
+            victims=tuple(_victim(one, charged_queue(found.cluster, one.pod)) for one in found.evictions),
             spared=searches[-1].spared if searches else {},
             node_claims=claims_table(found.node_claims, Catalogue(found.cluster)),
             nominees=[[one.key for one in nominees_of(claim)] for claim in found.node_claims],
