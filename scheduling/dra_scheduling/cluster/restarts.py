@@ -74,8 +74,8 @@ def queue_refusals(
             if not isinstance(limits.verdict(pod), Refusal):
                 limits.plan(pod, {})
         for pod in again:
-            if isinstance(refusal := limits.verdict(pod), Refusal):
-                found[pod.key] = refusal
+            if isinstance(verdict := limits.verdict(pod), Refusal):
+                found[pod.key] = verdict
             else:
                 limits.plan(pod, {})
     return found
