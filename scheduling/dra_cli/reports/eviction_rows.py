@@ -55,7 +55,7 @@ def choice_of(cluster: Cluster, found: Victims) -> VictimChoice:
         job=job_title(cluster, found.assignments[0].pod),
         pods=tuple(sorted(str(one.pod.key) for one in found.assignments if not is_stand_in(one.pod))),
         nodes=tuple(sorted({one.node for one in found.assignments})),
-        reason=found.reason,
+        reason=found.cause,
         victims=tuple(sorted(one.title for one in found.pods if not one.is_leaving)),
         spared=dict(sorted(found.spared.items())),
     )

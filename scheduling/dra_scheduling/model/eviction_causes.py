@@ -41,7 +41,7 @@ MEANINGS: dict[str, str] = {
     EvictionCause.IDLE: (
         "Its GPUs had been idle for longer than its queue's maxIdleTime, and another job needed the room."
     ),
-    EvictionCause.STALE: "Its gang had lost a member that was not replaced in time.",
+    EvictionCause.STALE: "Its gang lacked a member for too long.",
     EvictionCause.NEVER_READY: "Its gang never got ready.",
     EvictionCause.GANG_MOVED: "A release before 0.30.0 moved its gang, to replace a lost member.",
     EvictionCause.DEVICE_FAULT: "Its device or node failed.",

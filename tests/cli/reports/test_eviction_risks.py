@@ -163,3 +163,10 @@ def test_a_list_of_queues_has_the_default_queue_of_the_chosen_shard_or_says_that
     snapshot = sharded({}, *words.split())
 
     assert (viewed_queues(snapshot)["default-queue"].quota, len(several_default_queues(snapshot))) == (quota, notes)
+
+
+def test_a_replica_is_told_that_its_victim_would_go_for_missing_nodes():
+    pods = {"train": RUNS | {"gpus": 4, "moves": True}, "chat": {"gpus": 1, "queue": "b", "replicaOf": "chat"}}
+    nodes = {"n": {"gpus": 4}, "m": {"gpus": 4, "spec": {"unschedulable": True}}}
+
+    assert "MissingNodes" in sites({"a": 4, "b": 4}, pods, nodes=nodes)[0].get("/pods/default/chat").html

@@ -179,6 +179,7 @@ def test_in_one_plan_only_what_was_borrowed_is_said_to_be_and_the_rest_names_the
         (EvictionCause.MISSING_NODES, "Node b was missing"),
         (EvictionCause.RECLAIM, "Its queue had borrowed"),
     ]
+    assert "(MissingNodes)" in loop.says["s0"]
 
 
 def test_what_is_not_preemptible_stays() -> None:

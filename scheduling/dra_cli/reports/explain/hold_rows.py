@@ -49,7 +49,7 @@ def held_for(cluster: Cluster, job: JobKey, pods: Sequence[Pod], now: float) -> 
     for found in filter(None, (cluster.placements.promise_of(pod.metadata.uid) for pod in pods)):
         place, terms = found.assignment, found.assignment.promise
         if terms is not None:
-            reason = f"kept for pod {place.pod.key}, once its victims have terminated ({terms.reason})"
+            reason = f"kept for pod {place.pod.key}, once its victims have terminated ({terms.cause})"
             rows.append(
                 HoldRow(
                     node=place.node,

@@ -22,6 +22,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Refused, Topic
 from dra_scheduling.victims.actions import SearchResult, find_victims
+from dra_scheduling.victims.final_check import ForJob, permitted_victims
 from dra_scheduling.victims.preemptor import preemptor_of, refused_among
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
@@ -121,8 +122,13 @@ def _search(kept: ExplainCache, tried: JobPlacement, settings: EvictionSettings,
     rivals = OutrankedReclaims(
         kept.cluster, lambda time: (one for one in pending() if seconds_of(one.metadata.creation_timestamp) <= time)
     )
-    why = result.victims and rivals.objection(kept.occupants, preemptor, result.victims, settings, now)
-    return SearchResult(message=why) if why else result
+    if result.victims is None:
+        return result
+    if why := rivals.objection(kept.occupants, preemptor, result.victims, settings, now):
+        return SearchResult(message=why)
+    # Only the final check knows the victims' causes.
+    permitted = permitted_victims(cluster, ForJob(kept.occupants, preemptor, result.victims), settings, now)
+    return result if isinstance(permitted, str) else replace(result, victims=permitted)
 
 
 def replica_safety(cluster: Cluster, pod: Pod) -> str:
@@ -138,9 +144,9 @@ def promise_text(cluster: Cluster, pod: Pod) -> str:
     """Return in words the promise that the pod has or is a victim of; empty if there is none."""
     placements = cluster.placements
     for assignment in (one.assignment for one in placements.plans.awaiting(pod.metadata.uid)):
-        if assignment.promise and placements.is_victim(pod.metadata.uid):
-            reason = next((one.reason for one in assignment.promise.victims if one.uid == pod.metadata.uid), "")
-            return f"It is evicted for pod {assignment.pod.key} ({reason or assignment.promise.reason})"
+        if (promise := assignment.promise) and placements.is_victim(pod.metadata.uid):
+            causes = (promise.cause_of(one) for one in promise.victims if one.uid == pod.metadata.uid)
+            return f"It is evicted for pod {assignment.pod.key} ({next(causes, promise.cause)})"
     own = placements.promise_of(pod.metadata.uid)
     if own is None or own.assignment.promise is None:
         return ""
@@ -150,7 +156,7 @@ def promise_text(cluster: Cluster, pod: Pod) -> str:
     node, terms = own.assignment.node, own.assignment.promise
     rest = "volumes to be detached" if placements.awaits_detach(pod.key) else "resources to be released"
     awaited = f"the eviction of {left}" if left else rest
-    return f"Node {node} keeps room for it until {terms.expires}; it waits for {awaited} ({terms.reason})"
+    return f"Node {node} keeps room for it until {terms.expires}; it waits for {awaited} ({terms.cause})"
 
 
 def _gang(cluster: Cluster, job: Job, pods: Sequence[Pod], tried: JobPlacement) -> GangVerdict:

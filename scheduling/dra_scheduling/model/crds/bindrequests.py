@@ -120,6 +120,11 @@ class BindPromise(Value, frozen=True, kw_only=True):
     missing_nodes: tuple[str, ...] = ()
     """Is given if a victim goes because they are missing."""
 
+    @property
+    def cause(self) -> str:
+        """The `EvictionCause` that stands for all its victims."""
+        return EvictionCause.MISSING_NODES.value if self.missing_nodes else self.reason
+
     def reason_for(self, victim: Victim) -> str:
         """Return on which terms one of the victims goes. People are told its `cause_of`."""
         return victim.reason or self.reason

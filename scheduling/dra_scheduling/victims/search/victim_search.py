@@ -23,6 +23,7 @@ from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import AT_THE_LIMIT, ClusterEvent, Refusal, fold, in_short
 from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT
+from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import NO_PLACE
 from dra_scheduling.victims.eviction_units import (
@@ -95,6 +96,11 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
     """By UID, the `EvictionDetail` that the final check has found."""
     missing_nodes: tuple[str, ...] = ()
     """Is given if a victim goes because they are missing."""
+
+    @property
+    def cause(self) -> str:
+        """The `EvictionCause` that stands for all of them."""
+        return EvictionCause.MISSING_NODES.value if self.missing_nodes else self.reason
 
     def ground_of(self, uid: str) -> str:
         """Return the right by which one of the pods goes."""
