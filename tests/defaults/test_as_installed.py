@@ -13,6 +13,7 @@ from dra_builders import manifests
 from dra_builders.foreign_jobs import admitted_as, kueue_workload
 from dra_builders.shorthand import merged
 from dra_cases.command import dra
+from dra_cluster.machines import NODE_CLAIMS
 from dra_cluster.mirror import CLAIMS, PODS
 from dra_controlplane.build import is_at_least
 from dra_controlplane.client import ApiError, path_of
@@ -344,6 +345,28 @@ def test_a_force_deleted_pods_gpu_is_held_for_its_grace_period(story):
         return [hold["until"] for hold in holds if hold["kind"] == "cooldown"]
 
     assert min(wait_until(stored_ends, "the hold to be stored")) >= deleted_at + GRACE_SECONDS
+
+
+def test_an_expired_node_takes_no_new_pod_and_goes_once_its_job_has_ended(story):
+    vision, api = story.team("vision", quota=4), story.site.api
+    node = story.node(4)
+    vision.start(job("train", 1, 2))
+
+    story.expire(node)
+
+    wait_until(lambda: "karpenter.sh/disrupted" in str(api.get("v1/nodes", node)["spec"]), "the node to close")
+    vision.create(pod("notebook", 1))
+    vision.await_reason("notebook", "karpenter.sh/disrupted")
+    assert vision.lost() == []
+    assert "deletionTimestamp" not in api.get(NODE_CLAIMS, node)["metadata"]
+
+    api.delete_each(JOBS, namespace=vision.namespace, options={"propagationPolicy": "Background"})
+
+    def is_going():
+        claim = api.find(NODE_CLAIMS, node)
+        return not claim or "deletionTimestamp" in claim["metadata"]
+
+    wait_until(is_going, "the node to go")
 
 
 # An outage, and a reinstallation

@@ -68,6 +68,25 @@ class Story:
             manifests.resource_slice(node, driver=driver, pool=manifests.pool(node), devices=devices, nodeName=node),
         )
 
+    def expire(self, node: str) -> None:
+        """Gives the node an expired NodeClaim of that name, as its provider would have left it."""
+        api, machine = self.site.api, {"providerID": f"test://{node}"}
+        node_class = {"group": "dra-scheduler.dev", "kind": "InstanceType", "name": "default"}
+        spec = {"nodeClassRef": node_class, "requirements": [], "expireAfter": "1s"}
+        since = api.get(OF_CLUSTER["Node"], node)["metadata"]["creationTimestamp"]
+        conditions = [
+            {"type": kind, "status": "True", "reason": kind, "message": "", "lastTransitionTime": since}
+            for kind in ("Launched", "Registered", "Initialized")
+        ]
+        status = machine | {"nodeName": node, "conditions": conditions}
+        # Until its status is written, the NodeClaim has no node with jobs.
+        with self.site.scheduler_down():
+            api.patch(path_of(OF_CLUSTER["Node"], node), {"spec": machine})
+            self.create(
+                {"apiVersion": "karpenter.sh/v1", "kind": "NodeClaim", "metadata": {"name": node}, "spec": spec}
+            )
+            api.patch(path_of(OF_CLUSTER["NodeClaim"], node, subresource="status"), {"status": status})
+
     def create(self, *bodies: Json) -> None:
         made = list(map(self.site.api.create, bodies))
         self._made += made
