@@ -502,7 +502,7 @@ def test_a_reclaim_is_compared_with_the_least_lost_work():
 
     findings(history(*story, *evicting("old0")), losses=losses)
 
-    assert losses == [(1, 2 * (7210 + RESTART_SECONDS), 2 * (10 + RESTART_SECONDS))]
+    assert losses == [(1, 2 * (7210 + RESTART_SECONDS), 2 * (10 + RESTART_SECONDS), 0)]
 
 
 def test_each_finding_has_a_planted_fault():
