@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 import dra_histories
+import dra_scheduling
 from dra_histories.checker import events as ev
 from dra_histories.checker.invariants import INVARIANTS, violations
 from dra_histories.checker.promise.reader import PROMISE
@@ -221,6 +222,41 @@ def after_drain(**terms):
     return [A._replace(quota=4), B._replace(quota=4), node, *pods, *pending("p", queue="b", **terms)]
 
 
+def short_of_nodes(**terms):
+    """The same with one workload in queue a, and a service that waits."""
+    return [*after_drain()[:3], *running("v", queue="a", **terms), *pending("p", queue="b", serves=True)]
+
+
+def on_machine(template=None, **terms):
+    """The pod v0 runs on a node of the NodePool, which costs 4 an hour."""
+    template = template or ev.Template()
+    machine = [ev.Upkeep(template), ev.Bought("pool", 0, 4, template), ev.NodeSet("pool", 4)]
+    return [*machine, *pending("v", **terms), ev.Bound("v0", "pool")]
+
+
+FOR_NODES = ev.Evicted("v0", ev.MISSING_NODES, "p0", ("m",))
+BLAMES_PARENT = ev.Evicted("v0", ev.RECLAIM, "p0", detail=ev.PARENT_BORROWED)
+TIE = [A, *running("v", queue="a"), *pending("p", queue="a", serves=True, names_priority=False)]
+TIE_WON = ev.Evicted("v0", ev.PREEMPT, "p0", detail=ev.SERVICE)
+SERVICE = {"is_service": True, "serves": True}
+STRICT = [A, *on_machine(queue="a", priority=100, **SERVICE)]
+AGING, FREEZE = ev.Template(expire_after=1000), ev.Freeze("@daily", (0,), 3600)
+DRAINED, MARKED = ev.Evicted("v0", ev.NODE_DRAINED), ev.Marked("pool", ev.EMPTY)
+CONSOLIDATED = [ev.Removes("pool", ev.UNDERUTILIZED, ("pool",)), DRAINED]
+EXPIRED = [ev.Removes("pool", ev.EXPIRED), DRAINED]
+NEWCOMER = [*pending("p"), ev.Bound("p0", "pool")]
+SUCCESSOR = ev.Bound("p0", "n", ("gpu-0",))
+FORCED = [
+    NODE._replace(has_dra=True),
+    *pending("v", grace=240),
+    SUCCESSOR._replace(pod="v0"),
+    10,
+    ev.Forced("v0"),
+    ev.Gone("v0"),
+    *pending("p"),
+]
+
+
 def trickle(seconds):
     """Small jobs without GPUs overlap, and keep the CPUs from a job that borrows."""
     events = stream(seconds, *NO_QUOTAS, queue="b", gpus=0, cpus=30)
@@ -373,7 +409,7 @@ CASES = SERVICE_CASES | {
     "a job yields after its maximum run time": ("", [*LIMITED, 100, *evicted("v0", reason=ev.OVERRUN)]),
     "it yields before that": ("right", [*LIMITED, 50, *evicted("v0", reason=ev.OVERRUN)]),
     "a higher priority preempts": ("", [*running("v"), *preempted("v0")]),
-    "an equal priority preempts": ("right", [*running("v"), *preempted("v0", priority=0)]),
+    "an equal priority preempts": ("cause right", [*running("v"), *preempted("v0", priority=0)]),
     "a non-preemptible job is preempted": (
         "right",
         [A, *running("v", queue="a", priority=100), *preempted("v0", priority=125, queue="a")],
@@ -388,18 +424,18 @@ CASES = SERVICE_CASES | {
     "it keeps them from a job above its quota": ("right fair", [A, B._replace(quota=0), *GUARDED, *reclaimed("v2")]),
     "it keeps them from a move": ("right", [A, B, *GUARDED, *pending("p", queue="b"), *evicted("v2", reason=ev.MOVED)]),
     "a queue above its quota loses a gang": ("", [A, B, *running("v", 3, queue="a"), *reclaimed("v0", "v1", "v2")]),
-    "a queue within its quota does": ("quota", [A, B, *GANG, *reclaimed("v0", "v1")]),
+    "a queue within its quota does": ("cause quota", [A, B, *GANG, *reclaimed("v0", "v1")]),
     "it is promised more": (
         "",
         [A, B, *GANG, *pending("w", queue="a"), ev.Nominated("w0", "n"), *reclaimed("v0", "v1")],
     ),
     "the job takes that promise too": ("", displacing(3, "n")),
-    "the promise was too small to be the last victim": ("quota", displacing(2, "n")),
-    "the promise could not be reclaimed": ("quota", displacing(3, "n", priority=100)),
-    "the promise has ended before": ("quota", displacing(3, "n", 2)),
-    "the job takes another node": ("quota", displacing(3, "m")),
+    "the promise was too small to be the last victim": ("cause quota", displacing(2, "n")),
+    "the promise could not be reclaimed": ("cause quota", displacing(3, "n", priority=100)),
+    "the promise has ended before": ("cause quota", displacing(3, "n", 2)),
+    "the job takes another node": ("cause quota", displacing(3, "m")),
     "a second victim is within the quota": (
-        "quota",
+        "cause quota",
         [A, B, *GANG, *running("w", queue="a"), *running("x", queue="a"), *reclaimed("w0", "x0", "v0", "v1")],
     ),
     "the queue that borrows pays for its parent": ("", [*TREE, *GANG, *running("w", queue="c"), *reclaimed("w0")]),
@@ -654,7 +690,7 @@ CASES = SERVICE_CASES | {
         [*H100_QUOTAS, *running("v", gpus=3, queue="a"), *reclaimed("v0")],
     ),
     "it only borrows another model": (
-        "quota",
+        "cause quota",
         [*H100_QUOTAS, *running("v", gpus=2, queue="a"), *on_m("w", gpus=4, queue="a"), *reclaimed("v0")],
     ),
     "a job waits for its quota of a model": (
@@ -662,15 +698,71 @@ CASES = SERVICE_CASES | {
         [*H100_QUOTAS, *running("v", gpus=4, queue="a"), *pending("p", queue="b", model="h100"), 200, LATER],
     ),
     "a queue with a mistyped parent loses its quota": (
-        "quota",
+        "cause quota",
         [A, B, *GANG, A._replace(parent="x"), *reclaimed("v0", "v1")],
     ),
     "its next job waits": ("start", [A, *GANG, A._replace(parent="x"), *pending("p", queue="a"), ev.Stopped()]),
     "it was idle at the edit": ("", [A, A._replace(parent="x"), *pending("p", queue="a"), 400, ev.Stopped()]),
     "a service bears the loss of a node alone": ("loss", [*after_drain(serves=True), 200, LATER]),
     "a batch job does": ("", [*after_drain(), 200, LATER]),
-    "the service shares it": ("", [*after_drain(serves=True), *evicted("v0", reason="Reclaim")]),
-    "the batch job shares it": ("quota", [*after_drain(), *evicted("v0", reason="Reclaim")]),
+    "the service shares it": ("", [*after_drain(serves=True), FOR_NODES]),
+    "the batch job shares it": ("cause quota", [*after_drain(), FOR_NODES]),
+    "the record says that its victim had borrowed": (
+        "cause",
+        [*after_drain(serves=True), *evicted("v0", reason="Reclaim")],
+    ),
+    "it names a node that is there": ("cause", [*after_drain(serves=True), FOR_NODES._replace(nodes=("n",))]),
+    "it names no node": ("cause", [*after_drain(serves=True), FOR_NODES._replace(nodes=())]),
+    "the service takes a bare pod": ("missing", [*short_of_nodes(is_bare=True, gpus=4), FOR_NODES]),
+    "it stops a gang": ("missing", [*short_of_nodes(size=2, gpus=2), FOR_NODES, FOR_NODES._replace(pod="v1")]),
+    "it takes a gang's surplus": ("", [*short_of_nodes(size=4, minimum=2), FOR_NODES]),
+    "a cause is not on the list": (
+        "cause",
+        [A, *running("v", queue="a"), *pending("p", queue="a", priority=1), *evicted("v0", reason="New")],
+    ),
+    "a preemption is recorded as a reclaim": (
+        "cause",
+        [A, *running("v", gpus=3, queue="a"), *pending("p", queue="a", priority=1), *evicted("v0", reason="Reclaim")],
+    ),
+    "the record names a priority where a service has won a tie": (
+        "cause",
+        [*TIE, TIE_WON._replace(detail=ev.PRIORITY)],
+    ),
+    "it names the service": ("", [*TIE, TIE_WON]),
+    "the record blames a parent that is within its quota": (
+        "cause",
+        [A, B, *running("v", gpus=3, queue="a"), *pending("p", queue="b"), BLAMES_PARENT],
+    ),
+    "a pod is moved whose queue is over its limit": (
+        "refused",
+        [A, B, *MOVED[:3], MOVED[3], A._replace(quota=0, limit=0), *MOVED[4:]],
+    ),
+    "a replica is drained whose queue has lost its quota": ("refused", [*STRICT, A._replace(quota=0), *CONSOLIDATED]),
+    "it has kept it": ("", [*STRICT, *CONSOLIDATED]),
+    "a job of unknown length restarts after two hours": ("saving", [*on_machine(), 7200, *CONSOLIDATED]),
+    "it does so after ten minutes": ("", [*on_machine(), 600, *CONSOLIDATED]),
+    "it has declared a day": ("", [*on_machine(declared=86_400), 7200, *CONSOLIDATED]),
+    "the new node uses up the saving": (
+        "saving",
+        [*on_machine(), 600, ev.Bought("new", 600, 3.5, replaces=("pool",)), ev.NodeSet("new", 2), *CONSOLIDATED],
+    ),
+    "a bare pod is lost for a saving": ("saving", [*on_machine(is_bare=True), *CONSOLIDATED]),
+    "a pod is drained from a node that stays": ("cause", [*on_machine(), DRAINED]),
+    "a node goes as expired before its time": ("cause", [*on_machine(**SERVICE), 500, *EXPIRED]),
+    "a node goes as drifted, and has not": ("cause", [*on_machine(**SERVICE), ev.Removes("pool", ev.DRIFTED)]),
+    "an expired node is drained of its service": ("", [*on_machine(AGING, **SERVICE), 1000, *EXPIRED]),
+    "it is drained of its job": ("retire", [*on_machine(AGING), 1000, *EXPIRED]),
+    "its grace period is over": ("", [*on_machine(AGING._replace(grace=600)), 1600, *EXPIRED]),
+    "it outlasts its grace period": ("retire", [*on_machine(AGING._replace(grace=600)), 2600, LATER]),
+    "it waits for its job": ("", [*on_machine(AGING), 9000, LATER]),
+    "it stays after its job": ("retire", [*on_machine(AGING), 9000, ev.Gone("v0"), 10_000, LATER]),
+    "it takes a new pod": ("retire", [*on_machine(AGING), 1200, *NEWCOMER]),
+    "a drifted node does": ("retire", [*on_machine(), ev.Upkeep(ev.Template(1)), 200, *NEWCOMER]),
+    "a budget keeps it from closing": ("", [*on_machine(), ev.Upkeep(ev.Template(1), FREEZE), 200, *NEWCOMER]),
+    "a node is to go within a budget's schedule": ("freeze", [ev.Upkeep(freeze=FREEZE), 3599, MARKED]),
+    "it is to go after that": ("", [ev.Upkeep(freeze=FREEZE), 3600, MARKED]),
+    "a GPU is given away in the grace period of a forced deletion": ("forced", [*FORCED, 100, SUCCESSOR]),
+    "that is over": ("", [*FORCED, 250, SUCCESSOR]),
     "a job within its quota waits for a pod without GPUs": ("strand", [*stranded(), 200, LATER]),
     "that pod is not preemptible": ("", [*stranded(priority=100), 400, ev.Stopped()]),
     "the job is above its quota": ("", [*stranded(gpus=3), 400, ev.Stopped()]),
@@ -768,17 +860,23 @@ def test_the_account_leaves_out_faults_and_names_what_was_not_judged():
 
 
 def test_each_invariant_has_a_planted_fault():
-    assert {broken for broken, _ in CASES.values()} >= {"", *INVARIANTS} - {PROMISE}, "tests/guarantee plants the rest"
+    planted = {name for broken, _ in CASES.values() for name in broken.split()}
+
+    assert planted >= INVARIANTS.keys() - {PROMISE}, "tests/guarantee plants the rest"
 
 
-def test_the_checker_imports_nothing_but_itself_and_the_standard_library():
-    support = Path(dra_histories.__file__).parents[1]
+def test_the_checker_imports_nothing_of_the_scheduler_but_the_list_of_causes():
+    support, library = (Path(one.__file__).parents[1] for one in (dra_histories, dra_scheduling))
     files = support.glob("dra_histories/checker/**/[a-z]*.py")
     modules = ", ".join(".".join(one.relative_to(support).with_suffix("").parts) for one in files)
-    program = f"import sys; sys.path.insert(0, {str(support)!r}); import {modules}; print(*sys.modules)"
+    program = f"import sys; sys.path[:0] = {[str(support), str(library)]}; import {modules}; print(*sys.modules)"
 
-    # Without site-packages and PYTHONPATH, an import of the scheduler fails.
     ended = subprocess.run([sys.executable, "-I", "-S", "-c", program], capture_output=True, text=True, check=True)
 
     ours = {name for name in ended.stdout.split() if name.partition(".")[0] not in sys.stdlib_module_names}
-    assert {name for name in ours if not name.startswith("dra_histories.checker")} == {"__main__", "dra_histories"}
+    causes = {"dra_scheduling", "dra_scheduling.model", "dra_scheduling.model.eviction_causes"}
+    assert {name for name in ours if not name.startswith("dra_histories.checker")} == {
+        "__main__",
+        "dra_histories",
+        *causes,
+    }

@@ -10,6 +10,7 @@ from dra_histories.autoscaler import FIRST_AUTOSCALED
 from dra_histories.checker import events as ev
 from dra_histories.checker.invariants import INVARIANTS
 from dra_histories.checker.waits import account
+from dra_histories.chores.week_plans import FIRST_WEEK
 from dra_histories.day_two_plans import FIRST_DAY_TWO
 from dra_histories.failed_starts import FIRST_UNLUCKY
 from dra_histories.failures import CRASH, judged
@@ -58,7 +59,7 @@ def with_mixed(seeds: range) -> Iterator[int]:
         if seed < FIRST_MIXED and seed % 4 == 3:
             yield FIRST_DAY_TWO + seed // 4
         if seed < FIRST_MIXED and seed % 8 == 0:
-            yield FIRST_PLATFORMS + seed // 8
+            yield from (FIRST_PLATFORMS + seed // 8, FIRST_WEEK + seed // 8)
         if seed < FIRST_MIXED and seed % 8 == 5:
             yield FIRST_NODE_FAULTS + seed // 8
         if seed < FIRST_MIXED and seed % 8 == 6:

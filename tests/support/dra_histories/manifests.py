@@ -5,6 +5,7 @@ from math import ceil, inf
 from dra_histories.checker.events import (
     BY_LABEL,
     BY_SELECTOR,
+    BY_TYPO,
     NODE_CPUS,
     NODE_GIB,
     UNLIMITED,
@@ -164,7 +165,10 @@ def queue_object(queue: QueueSet) -> dict:
 def _model_entry(terms: ModelTerms, weight: int) -> dict:
     definitions = {BY_LABEL: {PRODUCT: terms.name}, BY_SELECTOR: _model_selectors(terms.name)}
     entry = {"name": terms.name, "overQuotaWeight": weight}
-    entry |= {terms.defined_by: definitions[terms.defined_by]} if terms.defined_by else {}
+    if terms.defined_by == BY_TYPO:
+        entry[BY_LABEL] = {PRODUCT: terms.name.upper()}
+    elif terms.defined_by:
+        entry[terms.defined_by] = definitions[terms.defined_by]
     return (
         entry | ({"quota": terms.quota} if terms.quota else {}) | ({"limit": terms.limit} if terms.limit < inf else {})
     )

@@ -7,6 +7,7 @@ from dra_histories.autoscaler import FIRST_AUTOSCALED, with_autoscaler
 from dra_histories.blocked_plans import with_obstacle
 from dra_histories.checker.events import SMALL_SECONDS, NodeSet, QueueSet
 from dra_histories.checker.promise.late import HOLD_BACK_SECONDS
+from dra_histories.chores.week_plans import FIRST_WEEK, week_plan
 from dra_histories.day_two_plans import FIRST_DAY_TWO, with_day_two
 from dra_histories.failed_starts import FIRST_UNLUCKY, with_failed_starts
 from dra_histories.foreign_plans import FIRST_FOREIGN, with_foreign_jobs
@@ -40,6 +41,8 @@ MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 
 
 def plan_of(seed: int) -> Plan:
+    if seed >= FIRST_WEEK:
+        return week_plan(seed)
     if seed >= FIRST_PUT_OFF:
         firsts = 0, FIRST_MIXED, FIRST_MODELS, FIRST_SERVICES, FIRST_SLOW, FIRST_AGED, FIRST_DAY_TWO
         return with_further_sets(plan_of(firsts[seed % 7] + seed - FIRST_PUT_OFF), seed)

@@ -5,7 +5,7 @@ from math import inf
 from random import Random
 from typing import NamedTuple
 
-from dra_histories.checker.events import NodeSet, QueueSet
+from dra_histories.checker.events import NodeSet, QueueSet, Upkeep
 
 PRIORITIES = {"low": 10, "train": 50, "high": 75, "build": 100}
 TRAIN, INFERENCE, PLACEHOLDER = "train", "inference", "placeholder"
@@ -112,7 +112,7 @@ class Step(NamedTuple):
     target: str = ""
     number: int = 0
     fields: tuple[tuple[str, object], ...] = ()
-    """The new values that the verb `edit` gives a `QueueSet`."""
+    """The new values that the verb `edit` gives a `QueueSet`, or that of a chore gives the NodePool."""
 
 
 class Cloud(NamedTuple):
@@ -159,6 +159,8 @@ class Plan(NamedTuple):
     reclaim_delay: float = 0.0
     further_sets: int = 0
     """The scheduler puts jobs off as if so many more sets of equal jobs waited."""
+    upkeep: Upkeep | None = None
+    """With it, the scheduler also takes the NodePool's nodes away."""
 
     @property
     def is_real_size(self) -> bool:

@@ -11,6 +11,8 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.books import card
 from dra_histories.checker.cards import WAYS, in_way
 from dra_histories.checker.rest import changed_at, rest_begins
+from dra_histories.chores import queue_edits
+from dra_histories.chores.fleet import EDIT_POOL, Fleet
 from dra_histories.controllers.deployments import Deployment
 from dra_histories.controllers.jobs import BatchJob
 from dra_histories.controllers.jobset import JobSet
@@ -83,11 +85,7 @@ def _play(plan: Plan, watch: Callable[[World], None], moves: set[float]) -> ev.H
     for raw in mig_classes() if any(one.has_mig for one in plan.nodes) else ():
         world.save(raw)
     if plan.machines:
-        world.machine = MACHINE
-        world.note(ev.PoolSet(plan.machines, world.machine, tells_orders=plan.is_real_size))
-        world.ordered = set() if plan.is_real_size else None
-        world.save(instance_type())
-        world.save(node_pool(plan.machines))
+        _add_pool(world, plan)
     if plan.reclaim_delay:
         world.note(ev.DelaySet(plan.reclaim_delay))
     outside = Outside(world, plan)
@@ -115,6 +113,17 @@ def _play(plan: Plan, watch: Callable[[World], None], moves: set[float]) -> ev.H
     return [*history, (world.now, ev.Stopped(is_at_rest=False))]
 
 
+def _add_pool(world: World, plan: Plan) -> None:
+    world.machine = MACHINE
+    world.note(ev.PoolSet(plan.machines, world.machine, tells_orders=plan.is_real_size))
+    world.ordered = set() if plan.is_real_size else None
+    world.save(instance_type())
+    if plan.upkeep:
+        world.fleet = Fleet(world, plan.machines, plan.upkeep)
+    else:
+        world.save(node_pool(plan.machines))
+
+
 def _work_at_rest(world: World, last_step: float, moves: set[float]) -> tuple[tuple[float, str], ...]:
     """Play on through the first span of rest, and return its work. A timer may bring further changes before it."""
     known, begin = None, 0.0
@@ -135,6 +144,7 @@ class Outside:
         self._nodes, self._lost = {one.name: one for one in plan.nodes}, set()
         self._queues: dict[str, ev.QueueSet] = {}
         self._parents = {one.name: one.parent for one in plan.queues}
+        self._definitions = {one.name: one.models for one in plan.queues}
         self._wishes = {one.name: one for one in plan.wishes}
         self._workloads: dict[str, Workload] = {}
         self._idle = IdleKeeper(world)
@@ -161,6 +171,8 @@ class Outside:
         elif step.verb in {"quota", "mistype", "correct", "branch", "edit"}:
             world.note(ev.Acted(step.verb, step.target))
             self._on_queue(step, self._queues[step.target])
+        elif step.verb in {EDIT_POOL, "force", *queue_edits.VERBS}:
+            self._on_chore(step, workload)
         elif step.target in self._nodes:
             self._on_node(step, self._nodes[step.target])
         elif workload is not None and step.verb in {"take back", "admit"} and not workload.has_ended:
@@ -190,6 +202,26 @@ class Outside:
             self._set_queue(ev.QueueSet(f"{queue.name}-child", 0, parent=queue.name))
         else:
             self._set_queue(queue._replace(parent="mistyped" if step.verb == "mistype" else parent))
+
+    def _on_chore(self, step: Step, workload: Workload | None) -> None:
+        if step.verb == EDIT_POOL:
+            self._world.fleet.edit(dict(step.fields))
+        elif step.verb != "force":
+            self._patch(step, self._queues[step.target])
+        elif workload is not None:
+            self._force(step, workload)
+
+    def _patch(self, step: Step, queue: ev.QueueSet) -> None:
+        """Patch a Queue. Only a running scheduler outlasts a mistake, and it keeps a quota only for running pods."""
+        world, is_omission = self._world, step.verb == queue_edits.OMIT
+        users = (one.owner.wish.queue for one in world.pods.values() if one.node and one.is_active)
+        if (step.verb in queue_edits.MISTAKES and world.down_until) or (is_omission and queue.name not in users):
+            return
+        world.note(ev.Acted(step.verb, queue.name))
+        if is_omission:
+            world.save(queue_edits.with_omission(queue, step.number))
+        else:
+            self._set_queue(queue_edits.patched(queue, step, self._definitions[queue.name]))
 
     def _set_queue(self, queue: ev.QueueSet) -> None:
         self._queues[queue.name] = queue
@@ -226,6 +258,12 @@ class Outside:
             if sum(one.is_ready for one in pod.owner.pods if one is not pod) >= pod.owner.wish.budget:
                 pod.is_disrupted = True
                 self._world.delete(pod)
+
+    def _force(self, step: Step, workload: Workload) -> None:
+        """Delete a pod by force. As with users, one that is slow to terminate comes first."""
+        bound = [one for one in workload.pods if one.node]
+        if pods := [one for one in bound if not one.is_active] or bound:
+            self._world.force(pods[step.number % len(pods)])
 
     def _taint(self, step: Step, workload: Workload) -> None:
         world, running = self._world, {one.made.pod for one in workload.pods if one.is_active}

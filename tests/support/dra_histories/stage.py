@@ -15,6 +15,7 @@ from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.evictions import SimulatedEvictions
 from dra_cli.simulation.node_life_cycle import SimulatedNodes
 from dra_histories.checker.events import IN_QUEUES, ROOMLESS, Place
+from dra_histories.checker.removals import SEARCH_SECONDS
 from dra_histories.checker.rest import SEARCHES
 from dra_histories.grouping import SimulatedGrouping
 from dra_histories.manifests import FAULT, FAULT_CONDITION
@@ -70,6 +71,8 @@ def settings_of(plan) -> dict:
     if plan.autoscaler:
         # Older commits have no such enum to import.
         settings["autoscaler"] = type(SETTINGS.autoscaler)(plan.autoscaler)
+    if plan.upkeep:
+        settings["disruption_seconds"] = SEARCH_SECONDS
     if plan.has_brake:
         settings["eviction"] = EvictionSettings(**FAULTS)
     if plan.reclaim_delay:
@@ -104,11 +107,20 @@ class WatchedApi(SimulatedApi):
 
 
 class OwnNodes(SimulatedNodes):
-    """Leaves the NodeClaims of a played Karpenter to that."""
+    """Leaves the NodeClaims of a played Karpenter to that, and the end of pods to the stage's watcher."""
 
     def _launch(self, claim) -> None:
         if claim.spec.node_class_ref.group == OWN_GROUP:
             super()._launch(claim)
+
+    def _write(self, steps) -> None:
+        self._played.watcher.fleet.disrupting(steps)
+        super()._write(steps)
+
+    def _remove(self, claim, node) -> None:
+        if node is not None:
+            self._played.watcher.switch_off(node.name)
+        super()._remove(claim, node)
 
 
 class Stage(SimulatedCluster):

@@ -9,7 +9,9 @@ from math import inf
 from msgspec.structs import replace
 
 from dra_cli.emulation.claims_from_templates import ClaimMaker
+from dra_cli.simulation.node_life_cycle import DRAIN
 from dra_histories.checker import events as ev
+from dra_histories.chores.fleet import Fleet
 from dra_histories.failed_starts import FailedStarts
 from dra_histories.manifests import DRIVER, NAMESPACE, RACK, START, classes, node_objects, reference
 from dra_histories.namespace_plans import KEPT, STRANGER, in_wrong_queue, namespace_object
@@ -22,7 +24,7 @@ from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Node, Pod, PodCondition
+from dra_scheduling.model.pods import ContainerState, ContainerStateRunning, ContainerStatus, Node, Pod, PodCondition
 from dra_scheduling.wire import key_of, read, write
 
 CUSTOM_KINDS = {"JobSet", "LeaderWorkerSet", "RayCluster", "RayService", "MPIJob", "Service"}
@@ -54,11 +56,15 @@ class World:
         self._settings, self.optional_classes = settings, optional_classes
         self.machine: ev.NodeSet | None = None
         """What the nodes of the NodePool are like."""
+        self.fleet: Fleet | None = None
+        """Follows them, if they also go."""
         self.ordered: set[str] | None = None
         """The NodeClaims, if the history tells their number."""
         self._dead: set[str] = set()
         self._planned: set[str] = set()
         """The UIDs of the pods that a NodeClaim has named."""
+        self._explained: dict[str, tuple[tuple[str, ...], str]] = {}
+        """By the UID of a victim, the missing nodes and the detail that its last promise gives for its record."""
         self._held = ev.Held()
         self.history: ev.History = []
         self.work: list[tuple[float, str]] = []
@@ -176,6 +182,14 @@ class World:
             pod.is_disrupted = True
             self.end(pod, "Failed")
 
+    def switch_off(self, node: str) -> None:
+        """End the pods that are left on a node when its machine goes."""
+        for pod in [one for one in self.pods.values() if one.node == node]:
+            if pod.is_active:
+                self.note(ev.Evicted(pod.made.pod, ev.NODE_DRAINED))
+            pod.is_disrupted = True
+            self.end(pod, "Failed")
+
     def create(self, pod: LivePod, raw: dict, place: tuple[str, int] | None = None) -> dict:
         meta = raw["metadata"]
         meta |= self._identity()
@@ -203,6 +217,24 @@ class World:
             stored = self._object(pod)
             end = time_of(self.stage.api.time + stored.grace_seconds)
             self.stage.api.put(replace(stored, metadata=replace(stored.metadata, deletion_timestamp=end)))
+
+    def force(self, pod: LivePod) -> None:
+        """Remove a bound pod's object at once, while kubelet still reports its containers as running."""
+        api, stored = self.stage.api, self._object(pod)
+        self.note(ev.Acted("force", pod.made.pod))
+        self.note(ev.Forced(pod.made.pod))
+        pod.phase, pod.left_at, pod.is_ready = "Failed", min(pod.left_at, self.now), False
+        del self.pods[pod.made.pod]
+        self.note(ev.Gone(pod.made.pod))
+        running = replace(stored.status, container_statuses=(ContainerStatus(ContainerState(ContainerStateRunning())),))
+        stored = replace(
+            stored, metadata=replace(stored.metadata, deletion_timestamp=time_of(api.time)), status=running
+        )
+        leftovers = [*api.claims_of(stored), *filter(None, [api.get(BindRequest, pod.key)])]
+        api.put(stored)
+        for one in (stored, *leftovers):
+            api.remove(one)
+        pod.owner.wake()
 
     def end(self, pod: LivePod, phase: str, *, stays: bool = False) -> None:
         """End the pod's containers. Its object is removed, unless it `stays`."""
@@ -249,7 +281,9 @@ class World:
         done = self.stage.evictions.done
         for one in done[self._told :]:
             self.pods[one.pod.key.name].is_disrupted = True
-            self.note(ev.Evicted(one.pod.key.name, one.reason, one.preemptor.name if one.preemptor else ""))
+            cause = ev.NODE_DRAINED if one.reason == DRAIN else str(one.reason)
+            told = self._explained.get(one.pod.metadata.uid, ()) if one.preemptor else ()
+            self.note(ev.Evicted(one.pod.key.name, cause, one.preemptor.name if one.preemptor else "", *told))
         self._told = len(done)
 
     def _note_holds(self) -> None:
@@ -268,12 +302,16 @@ class World:
         if isinstance(value, Pod | BindRequest) and value.key.namespace == STRANGER:
             if isinstance(value, BindRequest) or value.spec.node_name:
                 self.note(ev.Trespassed(STRANGER, value.metadata.annotations.get(KEPT, "")))
+        elif isinstance(value, Node) and value.spec.provider_id and self.fleet:
+            self.fleet.node_stored(value)
         elif isinstance(value, Node) and value.spec.provider_id and value.name not in self.racks:
             self.racks[value.name] = value.metadata.labels[RACK]
             self.note(self.machine._replace(name=value.name))
         elif isinstance(value, NodeClaim):
             self._planned.update(one.uid for one in nominees_of(value))
             self._note_order(value, is_there=True)
+            if self.fleet:
+                self.fleet.claim_stored(value)
         elif isinstance(value, EvictionRecord) and value.spec.spared_until:
             until = seconds_of(value.spec.spared_until) - START
             if (braked := ev.Braked(until, value.spec.job.name)) not in self._braked:
@@ -297,6 +335,8 @@ class World:
             self.expired_at = self.now
         elif isinstance(value, NodeClaim):
             self._note_order(value, is_there=False)
+        elif isinstance(value, Node) and self.fleet:
+            self.fleet.node_removed(value)
 
     def admit(self, value):
         """Note promises, and play the kubelet of a pod that was just bound, or deleted."""
@@ -304,6 +344,8 @@ class World:
         self._note_object(value)
         if isinstance(value, BindRequest) and value.spec.promise:
             node, uids = "" if value.status.phase == FAILED else value.spec.selected_node, value.spec.promise.awaited
+            promise = value.spec.promise
+            self._explained |= {one.uid: (promise.missing_nodes, one.detail) for one in promise.victims}
             awaited = (one for one in self.stage.api.of(Pod) if one.metadata.uid in uids) if uids else ()
             self._nominate(value.pod_key.name, node, tuple(one.metadata.name for one in awaited))
         pod = self.pods.get(value.metadata.name) if isinstance(value, Pod) else None

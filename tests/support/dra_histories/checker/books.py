@@ -164,6 +164,8 @@ class Books:
         self.spared_until: dict[str, float] = {}
         """By workload, when its eviction back-off ends."""
         self.pool: ev.PoolSet | None = None
+        self.upkeep = ev.Upkeep()
+        self.bought: dict[str, ev.Bought] = {}
         self.unordered = 0
         """How many more nodes it could order, if the history tells."""
         self.reclaim_delay = 0.0
@@ -269,6 +271,10 @@ class Books:
                 self.scaled.add(name)
             case ev.PoolSet():
                 self.pool, self.unordered = event, event.machines * event.tells_orders
+            case ev.Upkeep():
+                self.upkeep = event
+            case ev.Bought():
+                self.bought[event.node] = event
             case ev.Ordered():
                 self.unordered = self.pool.machines - event.machines
             case ev.DelaySet():
@@ -590,6 +596,11 @@ class Books:
         """Return how many more nodes the NodePool may add."""
         pool, names = self.pool, (one.name for one in self.nodes.values() if one.gpus)
         return pool.machines - sum(name.startswith(pool.like.name) for name in names) if pool else 0
+
+    def spare_machines(self) -> int:
+        """Return how many nodes of the NodePool wait beside one that they replace. They may exceed its limit."""
+        there = {one.name for one in self.nodes.values() if one.gpus}
+        return sum(name in there and not there.isdisjoint(one.replaces) for name, one in self.bought.items())
 
     def _brake(self, event: ev.Braked) -> None:
         for name in self.workloads.keys() & event.job.split("-"):

@@ -5,8 +5,12 @@ from math import inf
 from typing import NamedTuple
 
 STALE, MOVED = "Stale", "Consolidate"
+PREEMPT, RECLAIM, MISSING_NODES, NODE_DRAINED = "Preempt", "Reclaim", "MissingNodes", "NodeDrained"
+BORROWED, PARENT_BORROWED = "Borrowed", "ParentBorrowed"
+PRIORITY, SERVICE, CRITICAL_POD = "Priority", "Service", "CriticalPod"
+"""The details of a reclaim, and those of a preemption."""
 HOLD, DRAIN, DRAINED = "Hold", "HoldAndDrain", "QueueDrained"
-BY_LABEL, BY_SELECTOR = "nodeSelector", "selectors"
+BY_LABEL, BY_SELECTOR, BY_TYPO = "nodeSelector", "selectors", "a mistyped label"
 NODE_CPUS, NODE_GIB = 64, 256
 DEFAULT_QUEUE, UNLIMITED = "default-queue", -1
 """The queue of the pods that name none, and its quota as it is shipped."""
@@ -73,6 +77,8 @@ class NodeSet(NamedTuple):
     """Who announces its GPUs at present, if that can change: one of `cards.WAYS`."""
     fault: tuple = ()
     """How it reports a fault, and since when. With it, `is_cordoned` only means that no job is owed the node."""
+    is_closed: bool = False
+    """The scheduler is taking it away. With it, `is_cordoned` only means that no job is owed the node."""
 
     @property
     def has_plugin(self) -> bool:
@@ -89,6 +95,60 @@ class PoolSet(NamedTuple):
     machines: int
     like: NodeSet
     tells_orders: bool = False
+
+
+EMPTY, UNDERUTILIZED, DRIFTED, EXPIRED = "Empty", "Underutilized", "Drifted", "Expired"
+"""Why a node is taken away."""
+CLOSE, OPEN = "close", "open"
+"""What the scheduler does to such a node. These two do not come from outside."""
+
+
+class Template(NamedTuple):
+    """What the NodePool gives its new nodes. A node that got another one has drifted."""
+
+    edition: int = 0
+    expire_after: int = 720 * 3600
+    grace: int | None = None
+
+
+class Freeze(NamedTuple):
+    """A budget of no nodes. On the first day its `schedule` fires at these `hours`, and holds for so many seconds."""
+
+    schedule: str = ""
+    hours: tuple[int, ...] = ()
+    seconds: int = 0
+
+
+class Upkeep(NamedTuple):
+    """The terms on which the NodePool's nodes go, from now on."""
+
+    template: Template = Template()
+    freeze: Freeze = Freeze()
+
+
+class Bought(NamedTuple):
+    """A node of the NodePool, with the time of its NodeClaim and its price by the hour."""
+
+    node: str
+    since: float
+    price: float
+    template: Template = Template()
+    replaces: tuple[str, ...] = ()
+
+
+class Marked(NamedTuple):
+    """The scheduler has decided that the node is to go."""
+
+    node: str
+    reason: str
+
+
+class Removes(NamedTuple):
+    """The node's NodeClaim is deleted, so its drain begins. One decision has the nodes `together`."""
+
+    node: str
+    reason: str
+    together: tuple[str, ...] = ()
 
 
 class Ordered(NamedTuple):
@@ -274,9 +334,22 @@ class Nominated(NamedTuple):
 
 
 class Evicted(NamedTuple):
+    """`reason` is the recorded cause, and `detail` what else the record says, if that is told.
+
+    `nodes` are those that it calls missing; None if they are not told.
+    """
+
     pod: str
     reason: str
     preemptor: str = ""
+    nodes: tuple[str, ...] | None = None
+    detail: str = ""
+
+
+class Forced(NamedTuple):
+    """The pod's object is removed while its containers run. They may do so until its grace period is over."""
+
+    pod: str
 
 
 class Deleted(NamedTuple):
@@ -376,6 +449,10 @@ Event = (
     QueueSet
     | NodeSet
     | PoolSet
+    | Upkeep
+    | Bought
+    | Marked
+    | Removes
     | Ordered
     | DelaySet
     | Autoscaled
@@ -394,6 +471,7 @@ Event = (
     | Assumed
     | Nominated
     | Evicted
+    | Forced
     | Deleted
     | Gone
     | BacksOff

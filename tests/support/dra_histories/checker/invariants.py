@@ -7,6 +7,7 @@ from itertools import chain, groupby
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member
 from dra_histories.checker.cards import Cards
+from dra_histories.checker.forced_deletions import ForcedDeletions
 from dra_histories.checker.last_retries import LastRetries
 from dra_histories.checker.launches import Launches
 from dra_histories.checker.maintenance import Maintenance
@@ -14,8 +15,9 @@ from dra_histories.checker.node_faults import node_fault_violations
 from dra_histories.checker.pauses import Pauses
 from dra_histories.checker.places import Places
 from dra_histories.checker.promise.reader import PROMISE
+from dra_histories.checker.removals import Removals
 from dra_histories.checker.rest import QUIET, work_faults
-from dra_histories.checker.rights import Evictions, awaits_victims_until
+from dra_histories.checker.rights import UNASKED, Evictions, awaits_victims_until
 from dra_histories.checker.room import bind_faults, idle_faults
 from dra_histories.checker.run_limits import overlong_starts
 from dra_histories.checker.shares import unfair_reclaims
@@ -54,6 +56,13 @@ INVARIANTS = {
     "pause": "a paused queue starts only replacements and keeps no room for new jobs, and a drained one gets empty",
     "outage": "a service within its quota keeps a ready replica, unless priorities that a user named demand otherwise",
     "rollout": "a rollout that has room ends",
+    "cause": "a job within its quota is evicted only for a cause on the list, and each record names the true cause",
+    "missing": "a service that lacks nodes stops no gang, and takes only pods that come back",
+    "refused": "no pod is moved, or drained for a saving or for drift, whose queue refuses its replacement",
+    "saving": "no node is consolidated at the cost of more work than its saving is known to be worth",
+    "retire": "an expired or drifted node takes no new pods, keeps its jobs for its grace period, and then goes",
+    "freeze": "no node is taken away while a budget's schedule forbids it",
+    "forced": "a force-deleted pod's GPUs are held for its grace period",
     PROMISE: "a job within its quota is never late, and no eviction is wrongful",
 }
 UNREST = "rest", "the cluster is still changing"
@@ -81,9 +90,9 @@ def trespasses(event: ev.Event) -> Iterator[tuple[str, str]]:
 
 
 def _step_of(entry: tuple[float, ev.Event]) -> tuple[float, type, bool]:
-    """Evictions for faults and collisions are a decision of their own, of which the next one of that moment knows."""
+    """Evictions that no job has asked for are a decision of their own, of which the next one of that moment knows."""
     time, event = entry
-    return time, type(event), isinstance(event, ev.Evicted) and event.reason in {ev.FAULTY, ev.COLLISION}
+    return time, type(event), isinstance(event, ev.Evicted) and event.reason in UNASKED
 
 
 class _Reader:
@@ -96,6 +105,7 @@ class _Reader:
         self._launches = Launches(self._books)
         self._maintenance = Maintenance(self._books)
         self._order = VictimOrder(self._books)
+        self._removals, self._forced = Removals(self._books), ForcedDeletions(self._books)
         self._cards = Cards()
         self._acted_at = self._disturbed_at = 0.0
         self._in_part: dict[Gang, float] = {}
@@ -109,7 +119,7 @@ class _Reader:
         books.now = time
         # Only the time that a gang has really awaited victims is excused.
         self._in_part = {gang: max(since, min(time, self._awaits[gang])) for gang, since in self._in_part.items()}
-        yield from self._overdue()
+        yield from chain(self._overdue(), self._removals.overdue())
         if kind is ev.Evicted:
             yield from Evictions(books, events, self._disturbed_at).faults()
             yield from unfair_reclaims(books, events)
@@ -125,12 +135,13 @@ class _Reader:
             yield from self._pauses.see(event)
             yield from self._places.see(event)
             yield from self._maintenance.see(event)
+            yield from chain(self._removals.see(event), self._forced.see(event))
             yield from self._retries.see(event)
             yield from self._launches.see(event)
             self._waits.see(event)
             self._order.see(event)
             books.add(event)
-        if books.machines_left() < 0:
+        if books.machines_left() + books.spare_machines() < 0:
             yield "limit", "the NodePool has more nodes than its limit"
         if kind is ev.Bound:
             bound = [books.pods[one.pod] for one in events]
@@ -138,13 +149,18 @@ class _Reader:
             yield from (("reject", f"{one.made.pod} is bound to {one.node}") for one in bound if self._is_doomed(one))
             self._places.bound([one.gang for one in bound])
         elif kind is ev.Acted:
-            self._acted_at = self._disturbed_at = time
-            self._returns.clear()
+            self._acted(events)
         elif kind is ev.Stopped:
             yield from self._stopped(events[0])
         gangs = dict.fromkeys(one.gang for one in books.pods.values() if one.node)
         self._in_part = {gang: self._in_part.get(gang, time) for gang in gangs if gang.is_in_part}
         self._awaits = {gang: awaits_victims_until(books, gang) for gang in self._in_part}
+
+    def _acted(self, events: list[ev.Acted]) -> None:
+        self._disturbed_at = self._books.now
+        if any(one.verb not in {ev.CLOSE, ev.OPEN} for one in events):
+            self._acted_at = self._books.now
+            self._returns.clear()
 
     def _stopped(self, end: ev.Stopped) -> Iterator[tuple[str, str]]:
         yield from idle_faults(self._books, end.reserved) if end.is_at_rest else [UNREST]

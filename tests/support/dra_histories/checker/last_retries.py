@@ -9,9 +9,9 @@ from dra_histories.checker.books import Books, Gang, has
 from dra_histories.checker.exemptions import exemptions
 from dra_histories.checker.places import HARMLESS, POD_FAILURES
 
-OPTIONAL = frozenset({ev.MOVED, ev.FAULTY, ev.COLLISION})
+OPTIONAL = frozenset({ev.MOVED, ev.MISSING_NODES, ev.FAULTY, ev.COLLISION})
 """The evictions to which there is always another way: to leave the pod alone."""
-FOR_OTHERS = frozenset({"Preempt", "Reclaim", "MissingNodes", ev.OVERRUN, ev.IDLE})
+FOR_OTHERS = frozenset({"Preempt", "Reclaim", ev.OVERRUN, ev.IDLE})
 """The evictions that may use up a last retry. The invariant `right` judges them."""
 COUNTED_SECONDS = 100.0
 """Within so long a pod has terminated, and its Job has counted it."""

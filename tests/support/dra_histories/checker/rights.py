@@ -6,6 +6,7 @@ from math import inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
+from dra_histories.checker.causes import Causes, charged_before_last
 from dra_histories.checker.launches import LAUNCH_SECONDS
 from dra_histories.checker.outages import outages
 from dra_histories.checker.reclaim_delays import must_spare
@@ -15,6 +16,8 @@ from dra_histories.checker.run_limits import idleness_faults, overrun_faults, re
 from dra_histories.checker.services import is_safe, is_safe_in_quota, may_cede, may_surge
 from dra_histories.checker.shortage import least_kept
 
+UNASKED = frozenset({ev.FAULTY, ev.COLLISION, ev.NODE_DRAINED})
+"""The causes that lie in a pod's node or device."""
 GRACE_SECONDS = 60.0
 DELAY_SECONDS = 3600.0
 """So long after its grace period a gang may await its victims."""
@@ -37,13 +40,15 @@ class Evictions:
         self, books: Books, evicted: list[ev.Evicted], disturbed_at: float, is_in_way: InWay = never_in_way
     ) -> None:
         self._books, self._disturbed_at, self._is_in_way = books, disturbed_at, is_in_way
-        self._victims = {books.pods[one.pod]: one for one in evicted if one.reason not in {ev.FAULTY, ev.COLLISION}}
+        self._victims = {books.pods[one.pod]: one for one in evicted if one.reason not in UNASKED}
+        self._evicted = evicted
         self._giving_way = [one.pod for one in evicted if one.reason == ev.COLLISION]
         self._faulty = [books.pods[one.pod] for one in evicted if one.reason == ev.FAULTY]
 
     def faults(self) -> Iterator[tuple[str, str]]:
         """Yield the invariants that are broken, each with a sentence."""
         yield from outages(self._books, self._victims)
+        yield from Causes(self._books, self._evicted).faults()
         for pod in (one for one in self._faulty if one.gang.workload.is_guest or not self._books.is_faulty(one)):
             why = "it is a guest" if pod.gang.workload.is_guest else "its GPUs have none"
             yield "right", f"{pod.made.pod} is evicted for a fault, though {why}"
@@ -220,15 +225,9 @@ class Evictions:
         for one in books.below(queue, self._victims, account):
             if account in books.accounts_of([one]):
                 lost[one.gang] += one.made.gpus * self._is_reclaimed(one)
-        charged = books.charged(queue, account) + books.held_for_later(queue) + books.held_for_lost(queue)
-        # A promised job is a victim like any other, but its withdrawal is told before the evictions.
-        for one in books.below(queue, books.displaced_by(preemptor.gang), account):
-            if books.is_preemptible(one.gang.workload):
-                charged += one.made.gpus
-                lost[one.gang] += one.made.gpus
         kept = least_kept(books, queue, account, preemptor.gang.workload, self._victims)
         kept = books.quota(queue, account) if victim.serves else kept
-        return charged - lost.total() + max(lost.values(), default=0) > kept
+        return charged_before_last(books, queue, account, preemptor.gang, lost) > kept
 
     def _is_reclaimed(self, pod: Member) -> bool:
         eviction = self._victims[pod]

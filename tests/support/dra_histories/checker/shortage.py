@@ -12,7 +12,7 @@ from dra_histories.checker.services import safe_pods
 
 
 def missing_nodes(books: Books) -> list[ev.NodeSet]:
-    closed = (one for one in books.nodes.values() if one.gpus and one.is_cordoned)
+    closed = (one for one in books.nodes.values() if one.gpus and one.is_cordoned and not one.is_closed)
     return [
         one for one in closed if one.is_dead or one.fault or not one.maintenance or one.maintenance[0] <= books.now + 1
     ]
