@@ -420,6 +420,8 @@ conditions:
     dra-scheduler.dev/GPUIdle:
       NoUse: "True: none of its GPUs has been [in use](../use/idle-gpus.md) since `lastTransitionTime`."
       NoReading, NoData: "Unknown: Prometheus could not be read, or has no samples of one of its GPUs."
+    dra-scheduler.dev/EvictionDecided:
+      Stale, NeverReady, DeviceFault, QueueDrained: The scheduler was about to evict it [for that cause](#why-a-pod-was-evicted).
     dra-scheduler.dev/MixedSchedulers:
       MixedSchedulers, Resolved: Its Kubernetes PodGroup has pods of two schedulers, or no longer has.
     dra-scheduler.dev/BindRequestsRevoked:
