@@ -17,7 +17,7 @@ spec: {resources: {gpu: {quota: 4}}}
 apiVersion: scheduling.run.ai/v2
 kind: Queue
 metadata: {name: vision}
-spec: {resources: {gpu: {quota: 0}}}
+spec: {resources: {gpu: {quota: 0, limit: -1, overQuotaWeight: 1}}}
 ---
 apiVersion: v1
 kind: Pod

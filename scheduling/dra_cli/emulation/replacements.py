@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_cli.emulation.loaded_manifests import ManifestSubject, Replacement
+from dra_cli.emulation.loaded_manifests import ManifestSubject, ReplacedObject
 from dra_cli.manifests.load import STORED_FILE, Manifest, RawManifests
 from dra_cli.manifests.names_and_uids import Names, mapping_of, metadata_of
 from dra_cli.terminal.problems import InputProblem
@@ -34,7 +34,7 @@ class _Identity(NamedTuple):
 
 def with_replacements(
     loaded: RawManifests, namespace: str, refusals: Refusals, *, only_stored: bool = False
-) -> tuple[RawManifests, list[Replacement]]:
+) -> tuple[RawManifests, list[ReplacedObject]]:
     """Return the input with each object as its last file leaves it, and what was replaced, in the order of the files.
 
     `refusals` says what a server has against a manifest: then the earlier object stays. Two definitions within one file
@@ -72,7 +72,7 @@ class _Applying:
         self._ambiguous: set[_Identity] = set()
         self.manifests: list[Manifest] = []
         self.replaced_stored: set[int] = set()
-        self.replacements: list[Replacement] = []
+        self.replacements: list[ReplacedObject] = []
         self.problems: list[InputProblem] = []
 
     def apply(self, manifest: Manifest) -> None:
@@ -95,7 +95,7 @@ class _Applying:
             self._put(identity, replace(manifest, raw=raw))
             self.replaced_stored |= set() if stored is None else {id(stored)}
             self.replacements.append(
-                Replacement(
+                ReplacedObject(
                     subject=identity.subject,
                     api_version=str(raw["apiVersion"]),
                     file=manifest.file,

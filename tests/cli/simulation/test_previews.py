@@ -125,6 +125,41 @@ def test_a_job_that_fails_for_the_drain_loses_its_other_pods():
     }
 
 
+@pytest.mark.parametrize(("restarts", "fate"), [(0, "Gone"), (3, "Runs")])
+def test_a_jobset_ends_or_restarts_as_a_whole(restarts, fate):
+    head = {"apiVersion": "jobset.x-k8s.io/v1alpha2", "kind": "JobSet"}
+    policy = {"podFailurePolicy": {"rules": [{"action": "FailJob", "onPodConditions": [{"type": "DisruptionTarget"}]}]}}
+    objects = []
+    for index in range(2):
+        terms = {"jobset-name": "set", "replicatedjob-name": "w", "job-index": str(index), "restart-attempt": "0"}
+        labels = {"labels": {f"jobset.sigs.k8s.io/{key}": value for key, value in terms.items()}}
+        job, pod = running(Work(f"set-w-{index}", "Job", "a"), f"n{index}", template={"metadata": labels}, **policy)
+        owners = {"ownerReferences": [head | {"name": "set", "uid": "set", "controller": True}]}
+        objects += [merged(job, {"metadata": labels | owners}), pod]
+    parts = [{"name": "w", "replicas": 2, "template": {"spec": job["spec"]}}]
+    spec = {"replicatedJobs": parts, "failurePolicy": {"maxRestarts": restarts}}
+    objects.append(head | {"metadata": {"name": "set", "uid": "set"}, "spec": spec})
+
+    assert drained(2, objects, "reason", "replacement") == {
+        "set-w-0-0": ("NodeRemoval", fate),
+        "set-w-1-0": ("WorkloadFailed", fate),
+    }
+
+
+def test_the_executors_of_a_drained_driver_end_with_it():
+    def spark(role, node, **metadata):
+        labels = {"spark-app-selector": "app", "spark-role": role}
+        return merged(*running(Work(role, "Pod", "a"), node), {"metadata": {"labels": labels, **metadata}})
+
+    owner = {"apiVersion": "v1", "kind": "Pod", "name": "driver", "uid": "driver", "controller": True}
+    pods = [spark("driver", "n0"), spark("executor", "n1", ownerReferences=[owner])]
+
+    assert drained(2, pods, "reason", "replacement") == {
+        "driver": ("NodeRemoval", "Gone"),
+        "executor": ("WorkloadFailed", "Gone"),
+    }
+
+
 def test_a_job_takes_its_quota_back_after_grace_period_and_back_off():
     job = running(Work("job", "Job", "a", gpus=2, grace=30), "n0", "n0", **IGNORED)
     lent = running(Work("lent", "StatefulSet", "b", gpus=4), "n1")

@@ -7,7 +7,7 @@ import msgspec
 from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject
 from dra_cli.reports.eviction_rows import eviction_record
 from dra_cli.simulation.preview.drain import BlockedPod
-from dra_cli.simulation.preview.play import Fate, ForeseenEviction, Preview
+from dra_cli.simulation.preview.play import ForeseenEviction, Preview, ReplacementFate
 from dra_cli.simulation.preview.queue_changes import queue_changes
 from dra_cli.terminal.output import Block, Table, counted, span_text
 from dra_scheduling.basics.refusals import in_short
@@ -65,7 +65,11 @@ def preview_blocks(preview: Preview, manifests: LoadedManifests) -> Iterator[Blo
 
 def _row(one: ForeseenEviction, start: float) -> tuple[str, ...]:
     eviction = one.eviction
-    fate = {Fate.RUNS: f"runs on {one.new_node}", Fate.WAITS: "waits", Fate.GONE: "none"}[one.fate]
+    fate = {
+        ReplacementFate.RUNS: f"runs on {one.new_node}",
+        ReplacementFate.WAITS: "waits",
+        ReplacementFate.GONE: "none",
+    }[one.fate]
     cause = eviction.reason, str(eviction.preemptor or "-")
     victim = str(eviction.pod.key), one.queue or "-", eviction.pod.spec.node_name
     return *victim, *cause, span_text(int(eviction.time - start)), fate

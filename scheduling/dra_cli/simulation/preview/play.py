@@ -26,7 +26,7 @@ QUIET_SECONDS = 3_600.0
 LONGEST_SECONDS = 7 * 86_400.0
 
 
-class Fate(StrEnum):
+class ReplacementFate(StrEnum):
     """What has become of an evicted pod's replacement in the end."""
 
     RUNS = "Runs"
@@ -39,7 +39,7 @@ class ForeseenEviction(msgspec.Struct, frozen=True, kw_only=True):
 
     eviction: PodEviction
     queue: str
-    fate: Fate
+    fate: ReplacementFate
     new_node: str = ""
     anyway: float | None = None
 
@@ -127,5 +127,5 @@ def _quiet_seconds(played: SimulatedCluster) -> float:
 def _foreseen(controllers: Controllers, eviction: PodEviction, queue: str) -> ForeseenEviction:
     successor = controllers.successor_of(eviction.pod)
     node = "" if successor is None or successor.metadata.is_deleting else successor.spec.node_name
-    fate = Fate.GONE if successor is None else Fate.RUNS if node else Fate.WAITS
+    fate = ReplacementFate.GONE if successor is None else ReplacementFate.RUNS if node else ReplacementFate.WAITS
     return ForeseenEviction(eviction=eviction, queue=queue, fate=fate, new_node=node)
