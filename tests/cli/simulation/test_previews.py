@@ -160,13 +160,26 @@ def test_the_executors_of_a_drained_driver_end_with_it():
     }
 
 
-def test_a_job_takes_its_quota_back_after_grace_period_and_back_off():
-    job = running(Work("job", "Job", "a", gpus=2, grace=30), "n0", "n0", **IGNORED)
+@pytest.mark.parametrize(("kind", "seconds"), [("ReplicaSet", 0), ("StatefulSet", 30), ("Job", 50)])
+def test_the_quota_is_taken_back_when_the_owner_replaces_its_pods(kind, seconds):
+    own = running(Work("own", kind, "a", gpus=2, grace=30), "n0", "n0", **(IGNORED if kind == "Job" else {}))
     lent = running(Work("lent", "StatefulSet", "b", gpus=4), "n1")
 
-    found = drained(2, [*job, *lent], "reason", "afterSeconds", queues={"a": {"quota": 4}, "b": {"quota": 0}})
+    found = drained(2, [*own, *lent], "reason", "afterSeconds", queues={"a": {"quota": 4}, "b": {"quota": 0}})
 
-    assert found["lent-0"] in {("Reclaim", 49), ("Reclaim", 50)}
+    assert found["lent-0"] == ("Reclaim", pytest.approx(seconds, abs=1))
+
+
+def test_a_drained_service_takes_its_part_from_a_sweep_and_leaves_the_gang_alone():
+    queues = {"a": {"quota": 4}, "b": {"quota": 8}, "c": {"quota": 8}}
+    chat = running(Work("chat", "ReplicaSet", "a"), *["n0"] * 4)
+    chat = [merged(one, {"metadata": {"labels": {"kai.scheduler/preemptibility": "non-preemptible"}}}) for one in chat]
+    sweep = running(Work("sweep", "Job", "b"), *["n1", "n2"] * 4, completions=100, **IGNORED)
+    gang = running(Work("gang", "Job", "c", gpus=4, is_gang=True), "n3", "n4", **IGNORED)
+
+    found = drained(5, [*chat, *sweep, *gang], "queue", "reason", queues=queues)
+
+    assert set(found.values()) == {("a", "NodeRemoval"), ("b", "MissingNodes")}
 
 
 def test_a_pod_gets_a_new_node_rather_than_a_victim():

@@ -146,7 +146,7 @@ CHORES = {
         Chore(2, UNEVEN, (Work("gang", "StatefulSet", "a", 2, 4, is_gang=True),), "n0"),
         ["NodeRemoval", "Stale"],
     ),
-    "a replica is replaced while it terminates": (
+    "a gang outlives the drain of a member": (
         Chore(3, UNEVEN, (Work("gang", "ReplicaSet", "a", 2, 4, is_gang=True, grace=200),), "n0"),
         ["NodeRemoval"],
     ),
