@@ -90,7 +90,11 @@ def _settle_plan(
     searches.end(PLAN)
     for condition in (*plan.conditions, *(one for order in plan.node_claims for one in order.nominated)):
         reporting.settle(condition, now)
-        if isinstance(condition, Refused) and preemption.may_help(condition):
+        if (
+            isinstance(condition, Refused)
+            and preemption.may_help(condition)
+            and not provisioner.awaits_room(condition.pod)
+        ):
             # The pod has put off its victims for a node, and gets none. No event would tell it to search now.
             preemption.promises.retries[condition.pod.metadata.uid] = now
     # A plan from the background has not seen the changes since its snapshot. Its pods would sleep through them.
