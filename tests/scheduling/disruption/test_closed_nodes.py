@@ -7,7 +7,10 @@ from dra_cases.fleet import NOW, Fleet
 from dra_cases.fleet_steps import Api
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster.missing_nodes import MissingNodes
-from dra_scheduling.disruption import DisruptionView, WhatIfOptions, first_steps, next_decision
+from dra_scheduling.cycle.nodes.disrupt import Disruptor
+from dra_scheduling.cycle.reporter import SILENT
+from dra_scheduling.cycle.timers import NO_DEADLINES
+from dra_scheduling.disruption import Close, DisruptionView, MarkClosed, WhatIfOptions, first_steps, next_decision
 from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.inventory.replacements import CLOSED
 from dra_scheduling.model.ids import ObjectKey
@@ -169,3 +172,17 @@ def test_a_node_is_not_empty_while_a_job_runs_that_tolerates_its_drain():
     add_job(fleet, spec={"tolerations": [{"operator": "Exists"}]})
 
     assert play(Api(fleet)) == []
+
+
+@both
+def test_it_closes_although_pods_wait_all_the_time(reason):
+    fleet, now = aged(reason).fleet, seconds_of(NOW)
+    add_job(fleet)
+    disruptor, looks = Disruptor(fleet.cluster, 10.0, deadlines=NO_DEADLINES, reporter=SILENT), {}
+
+    for second in range(15):
+        if steps := disruptor.steps(now + second, is_quiet=False):
+            looks[second] = [type(one) for one in steps]
+            disruptor.written(frozenset())
+
+    assert looks == {0: [MarkClosed, Close], 10: [MarkClosed, Close]}

@@ -193,13 +193,14 @@ class Disruptor(LoopPart):
 
     def _steps(self, now: float, awaited: Iterable[VanishedPool], *, is_quiet: bool) -> tuple[Step, ...]:
         is_carrying = disruption.is_under_way(self._cluster)
-        self._carries_at = now + (CARRY_SECONDS if is_carrying else self._interval)
         is_due = now >= self._decides_at
         is_deciding = is_due and is_quiet
         if is_due:
             self._decides_at = now + (self._interval if is_quiet else CARRY_SECONDS)
-        if not is_deciding and not is_carrying:
+        # Expired and drifted nodes have to close in a cluster that is never quiet, too.
+        if not (is_deciding or is_carrying or now >= self._carries_at):
             return ()
+        self._carries_at = now + (CARRY_SECONDS if is_carrying else self._interval)
         view = DisruptionView(self._cluster, awaited, self._cache, time_of(now // 1))
         self._successors.look(view, now)
         # No deadline here: what was decided is not to be given up because a search took long.
