@@ -5,6 +5,7 @@ from uuid import UUID
 
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.bindrequests import PREEMPT, BindPromise, BindRequest, BindRequestSpec, Victim
+from dra_scheduling.model.eviction_causes import EvictionDetail
 
 
 def large_promise(victims: int, namespace: str = "default") -> BindRequest:
@@ -15,9 +16,12 @@ def large_promise(victims: int, namespace: str = "default") -> BindRequest:
         return f"{stem:x<57.57}-{''.join(random.choices('bcdfghjklmnpqrstvwxz2456789', k=5))}"
 
     names = [named(f"training-workers-0-{number}") for number in range(victims)]
+    uids = (str(UUID(int=random.getrandbits(128))) for _ in names)
     promise = BindPromise(
         reason=PREEMPT,
-        victims=tuple(Victim(namespace, name, str(UUID(int=random.getrandbits(128)))) for name in names),
+        victims=tuple(
+            Victim(namespace, *one, detail=EvictionDetail.PRIORITY.value) for one in zip(names, uids, strict=True)
+        ),
         victim_claims=tuple(f"{namespace}/{named(name)}" for name in names),
         expires="2030-01-01T00:00:00Z",
     )
