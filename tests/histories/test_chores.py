@@ -1,8 +1,46 @@
 """An administrator's week: the rules hold, and a scheduler that breaks any one of them is found."""
 
+import pytest
+
 from dra_histories.checker import events as ev
+from dra_histories.chores.planted import CHORE_FAULTS
+from dra_histories.failures import judged
+from dra_histories.mixed_plans import plan_of
 from dra_histories.plans import Plan, Step, Wish
 from dra_histories.play import play
+
+FINDINGS = {
+    "false-record": ("cause", "(Reclaim), though it is within its quota"),
+    "gang-for-a-service": ("missing", "stops its gang"),
+    "edit-at-its-word": ("cause", "it is within its quota"),
+    "queue-not-asked": ("refused", "more non-preemptible pods than its quota"),
+    "saving-for-a-day": ("saving", "is known to save"),
+    "jobs-not-awaited": ("retire", "is not over"),
+    "expired-for-ever": ("retire", "is still there"),
+    "short-cooldown": ("forced", "which may run until"),
+    "schedule-ignored": ("freeze", "forbids that"),
+}
+CHORES = {"drain", "uncordon", "cut", "undefine", "omit", "edit pool", "force", "restart"}
+
+
+def test_the_invariants_hold_in_the_weeks_that_show_the_planted_faults():
+    played = {seed: judged(plan_of(seed)) for seed in sorted({one.first_seed for one in CHORE_FAULTS.values()})}
+    events = [one for history, _ in played.values() for _, one in history]
+
+    assert {seed: found for seed, (_, found) in played.items() if found} == {}
+    assert {one.verb for one in events if isinstance(one, ev.Acted)} >= CHORES
+    assert {one.reason for one in events if isinstance(one, ev.Removes)} >= {ev.UNDERUTILIZED, ev.DRIFTED, ev.EXPIRED}
+    assert {one.reason for one in events if isinstance(one, ev.Evicted)} >= {ev.MISSING_NODES, ev.NODE_DRAINED}
+
+
+@pytest.mark.parametrize("name", CHORE_FAULTS)
+def test_a_planted_fault_is_found(name):
+    fault, (invariant, text) = CHORE_FAULTS[name], FINDINGS[name]
+
+    with fault.patched():
+        found = {one.invariant: one.text for one in judged(plan_of(fault.first_seed))[1]}
+
+    assert text in found.get(invariant, ""), found
 
 
 def test_no_nodes_are_planned_again_and_again_for_a_pod_that_awaits_a_forced_deletion():

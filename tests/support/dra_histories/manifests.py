@@ -148,6 +148,8 @@ def _with_partitions(spec: dict, *, is_split: bool) -> list[dict]:
 
 def queue_object(queue: QueueSet) -> dict:
     terms = {"quota": queue.quota, "limit": -1 if queue.limit == inf else queue.limit, "overQuotaWeight": queue.weight}
+    if not queue.writes_quota:
+        del terms["quota"]
     runtimes = {"preemptMinRuntime": queue.preempt_after, "reclaimMinRuntime": queue.reclaim_after}
     runtimes |= {"consolidationMinRuntime": queue.move_after}
     runtimes |= {"defaultRunTime": queue.default_run_time, "maxRunTime": queue.max_run_time}

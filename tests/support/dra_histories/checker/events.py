@@ -43,6 +43,8 @@ class QueueSet(NamedTuple):
     max_run_time: int | None = None
     move_after: int | None = None
     max_idle_time: int | None = None
+    writes_quota: bool = True
+    """False if its `quota` only follows from those of its models."""
 
     def terms(self, model: str) -> ModelTerms:
         return next((one for one in self.models if one.name == model), ModelTerms(model))

@@ -65,6 +65,7 @@ def _timers(history: ev.History) -> Iterator[float]:
                 yield one.until + AGES[0]
             case ev.Braked() | ev.Idles():
                 yield one.until
+    yield from (one.since + one.template.expire_after for _, one in history if isinstance(one, ev.Bought))
     waiting = [time for pod, time in created.items() if pod not in started]
     yield from (time + age for time in waiting for age in AGES)
     for end in {time + seconds for time in started.values() for seconds in run_times}:

@@ -33,6 +33,7 @@ def week_plan(seed: int) -> Plan:
     nodes = tuple(ev.NodeSet(f"n{index}", 4, has_dra=True, model=one) for index, one in enumerate(models))
     machines = dice.choice([1, 1, 2] if is_full else [1, 2, 2])
     queues = _queues(dice, [*models, *[MACHINE.model] * machines], has_models=seed % 3 > 0)
+    queues = tuple(one._replace(writes_quota=seed % 3 != 2) for one in queues)
     wishes = [wish for queue in queues for wish in _work(dice, queue, sorted({*models}), is_full=is_full)]
     first = dice.choice(TEAMS[:1] if is_full else TEAMS[1:])
     steps = [Step(60 * (one.queue != first), "submit", one.name) for one in wishes]
