@@ -32,6 +32,7 @@ KEPT = {
     "so does one for which a quick victim turns up": 60538,
     "a team below its share does not pay for its sibling's gang": 60638,
     "a victim above its quota does not move the job that evicted it": 60664,
+    "a share that this scheduler has bound frees its size only once": 200495,
 }
 
 

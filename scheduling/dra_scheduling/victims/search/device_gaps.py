@@ -120,7 +120,9 @@ class DeviceGaps:
             yield f"{pool} {device.device}", 1
             for (card, counter), amount in self._cluster.pools.drawn_by(device, self._cluster.ledger):
                 yield f"{pool}:{card} {counter}", amount
-        for result in (one for allocation in occupant.allocations() for one in allocation.devices.results):
+        # A pod that this scheduler has bound has each share twice: in its claim, and in its commitment.
+        results = (one for allocation in occupant.allocations() for one in allocation.devices.results)
+        for result in {(one.device_id, one.share_id): one for one in results}.values():
             for name, consumed in result.consumed_capacity.items():
                 capacity = full_name(name, result.driver)
                 yield f"{result.device_id.pool_key} {result.device} {capacity}", max(consumed.nano, 0)
