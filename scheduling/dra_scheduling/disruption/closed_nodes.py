@@ -1,16 +1,18 @@
 """Which expired and drifted nodes take no new pods, so that they can go once their jobs have ended.
 
 An expired node closes at once. One edit makes all nodes of a pool drift, and nobody knows beforehand whether new ones
-can be launched. So these close in turns: as many as the budget allows, and half of the pool at most. A node gives up
-its turn when it is gone, or after a day. It is not among the nodes that use up the budget for removals.
+can be launched. So these close in turns, as many as the budget allows. A node gives up its turn when it is gone, or
+after a day, but never more than half of the pool is closed for drift. While no successor can be launched, a node is
+open: the pool would otherwise run empty. A closed node is not among those that use up the budget for removals.
 """
 
-from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from functools import cache, partial
 from math import inf
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import is_usable
@@ -21,14 +23,17 @@ from dra_scheduling.disruption.do_not_disrupt import is_protected
 from dra_scheduling.disruption.methods import DRIFTED, differences
 from dra_scheduling.disruption.nodepool_budgets import Tally, allowed, tallies
 from dra_scheduling.disruption.view import DisruptionView
+from dra_scheduling.inventory import Inventory
 from dra_scheduling.inventory.replacements import CLOSED, is_to_go
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.holds import REPLACEMENT, Hold
+from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, is_own
+from dra_scheduling.nodeclaims.launch_failures import FAILURES_FOR_WHOLE_TYPE
 
 EXPIRED = "Expired"
 TURN_SECONDS = 86_400.0
@@ -68,16 +73,16 @@ def closed_nodes(view: DisruptionView, now: float) -> dict[str, DecisionRecord]:
         if awaited := awaited_by_expired(view, claim, now):
             found[claim.name] = _waiting(view, claim, expiry_of(claim, _expires_at(claim)), awaited)
     names = {claim.name for claim in aged}
-    drifted = [(claim, pool, why) for claim, pool, why in _drifted(view) if claim.name not in names]
-    turns = Counter(pool.name for claim, pool, _ in drifted if now < closed_since(claim) + TURN_SECONDS < inf)
+    drifted = [(claim, pool, why) for claim, pool, why in _drifted(view, now) if claim.name not in names]
     counts = tallies(view.cluster, view.cache) if drifted else {}
     pools = {pool.name: pool for _, pool, _ in drifted}
-    allowance = {name: _most_closing(pool, counts.get(name, Tally()), now) for name, pool in pools.items()}
+    times = grouped((pool.name, closed_since(claim)) for claim, pool, _ in drifted)
+    turns = {name: _free_turns(pool, counts.get(name, Tally()), times[name], now) for name, pool in pools.items()}
     for claim, pool, why in drifted:
         if (since := closed_since(claim)) == inf:
-            if turns[pool.name] >= allowance[pool.name] or not has_jobs(view, claim):
+            if turns[pool.name] <= 0 or not has_jobs(view, claim):
                 continue
-            turns[pool.name], since = turns[pool.name] + 1, now
+            turns[pool.name], since = turns[pool.name] - 1, now
         record = DecisionRecord(reason=DRIFTED, message=why, since=time_of(since), node_claims=(claim.name,))
         found[claim.name] = _waiting(view, claim, record, FOR_JOBS)
     return found
@@ -108,20 +113,39 @@ def _is_for_gang(cluster: Cluster, hold: Hold) -> bool:
     return job is not None and job.is_gang
 
 
-def _drifted(view: DisruptionView) -> Iterator[tuple[NodeClaim, NodePool, str]]:
+def _drifted(view: DisruptionView, now: float) -> Iterator[tuple[NodeClaim, NodePool, str]]:
     """Yield the drifted NodeClaims that would be replaced if they had no jobs, with their pools and differences."""
     cluster = view.cluster
+    has_successor = cache(partial(_has_successor, cluster.inventory, now))
     for name, difference in differences(view).items():
         claim = cluster.inventory.claims[name]
         pool, state = cluster.inventory.pools[claim.metadata.labels[NODE_POOL_LABEL]], cluster.node_of(claim)
-        if state is None or is_to_go(claim) or pool.spec.replicas is not None or pool.metadata.is_deleting:
+        kind = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, "")
+        if state is None or is_to_go(claim) or not has_successor(pool.name, kind):
             continue
         if not (is_protected(claim.metadata) or is_protected(state.node.metadata)):
             yield claim, pool, difference.message
 
 
-def _most_closing(pool: NodePool, tally: Tally, now: float) -> int:
-    return min(allowed(pool, DRIFTED, tally, now), (tally.nodes + 1) // 2)
+def _has_successor(inventory: Inventory, now: float, pool: str, kind: str) -> bool:
+    """Whether the pool may be able to launch a node of this type, or of any other if it no longer offers that."""
+    tables = (inventory.table(one) for one in inventory.templates() if one.name == pool)
+    offered = [one for table in tables for one in table.machines if one.offerings]
+    machines = [one for one in offered if one.name == kind] or offered
+    return any(not _keeps_failing(inventory.instance_types[one.instance_type], now) for one in machines)
+
+
+def _keeps_failing(instance_type: InstanceType, now: float) -> bool:
+    """Only a launch ends a row of failures, so one that nobody has added to for a day no longer counts."""
+    rows = map(instance_type.status.row, Failure)
+    return any(count >= FAILURES_FOR_WHOLE_TYPE and now < seconds_of(until) + TURN_SECONDS for count, until in rows)
+
+
+def _free_turns(pool: NodePool, tally: Tally, times: Sequence[float], now: float) -> int:
+    """Return how many more nodes may close. `times` are those at which the pool's drifted nodes have, or infinite."""
+    closed = [time for time in times if time < inf]
+    in_turn = sum(now < time + TURN_SECONDS for time in closed)
+    return min(allowed(pool, DRIFTED, tally, now) - in_turn, (tally.nodes + 1) // 2 - len(closed))
 
 
 def _waiting(view: DisruptionView, claim: NodeClaim, record: DecisionRecord, awaited: str) -> DecisionRecord:

@@ -101,12 +101,12 @@ def test_the_wait_ends_with_the_termination_grace_period_of_the_pool(reason):
     assert play(api, after(2)) == ["mark pool/a", "remove pool/a"]
 
 
-@both
-def test_a_period_of_ages_is_no_error(reason):
+@pytest.mark.parametrize(("reason", "steps"), [("Expired", CLOSES), ("Drifted", [])])
+def test_a_period_of_ages_is_no_error_although_such_a_pool_launches_nothing(reason, steps):
     api = aged(reason, "99999999999h")
     add_job(api.fleet)
 
-    assert play(api) == CLOSES
+    assert play(api) == steps
 
 
 @both
@@ -148,7 +148,7 @@ def drifted_pool(budget):
     return Api(fleet)
 
 
-@pytest.mark.parametrize(("budget", "first", "a_day_later"), [("0", 0, 0), ("1", 1, 2), ("100%", 2, 4)])
+@pytest.mark.parametrize(("budget", "first", "a_day_later"), [("0", 0, 0), ("1", 1, 2), ("100%", 2, 2)])
 def test_drifted_nodes_close_in_turns(budget, first, a_day_later):
     api, counts = drifted_pool(budget), []
     for hours in (0, 23, 24):
@@ -156,6 +156,33 @@ def test_drifted_nodes_close_in_turns(budget, first, a_day_later):
         counts.append(len(closed(api.fleet)))
 
     assert counts == [first, first, a_day_later]
+
+
+def fail(fleet, kind, **status):
+    known = fleet.cluster.inventory.instance_types[kind]
+    fleet.cluster.apply(replace(known, status=replace(known.status, **status)))
+
+
+@pytest.mark.parametrize("failure", ["launch", "registration"])
+def test_drifted_nodes_are_open_while_their_type_keeps_failing(failure):
+    api, counts = drifted_pool("1"), []
+    for failures, hours in ((2, 0), (3, 0), (0, 0), (3, 24), (3, 25)):
+        fail(api.fleet, "gpu-1", **{f"{failure}_failures": failures, f"{failure}_retry_after": after(1)})
+        play(api, after(hours))
+        counts.append(len(closed(api.fleet)))
+
+    assert counts == [1, 0, 1, 0, 1]
+
+
+@pytest.mark.parametrize(("kind", "closing"), [("gpu-2", ["a"]), ("mistyped", [])])
+def test_a_node_closes_only_if_its_pool_has_a_type_to_launch(kind, closing):
+    api = drifted_pool("1")
+    only = {"key": "node.kubernetes.io/instance-type", "operator": "In", "values": [kind]}
+    api.fleet.pool("pool", template={"requirements": [only]}, disruption=NEVER | {"budgets": [{"nodes": "1"}]})
+
+    play(api)
+
+    assert closed(api.fleet) == closing
 
 
 def test_a_waiting_node_leaves_the_budget_to_one_that_can_go():
