@@ -19,7 +19,7 @@ from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.bindrequests import FAILED, PENDING, BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
-from dra_scheduling.model.eviction_causes import EvictionCause
+from dra_scheduling.model.eviction_causes import BY_EVICTION_API, EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod, PodCondition
@@ -29,7 +29,7 @@ from dra_scheduling.victims.lost_work import end_of
 from dra_scheduling.wire import KubernetesObject, key_of
 
 STALE, DEVICE_TAINT = EvictionCause.STALE.value, "DeviceTaint"
-BY_EVICTION = PodCondition(DISRUPTION_TARGET, "True", "EvictionByEvictionAPI")
+BY_EVICTION = PodCondition(DISRUPTION_TARGET, "True", BY_EVICTION_API)
 _TAINTING_KINDS = (ResourceSlice, DeviceTaintRule)
 MOST_REPLACEMENTS = 10
 """A pod that keeps being evicted is replaced so many times, so that every simulation ends."""

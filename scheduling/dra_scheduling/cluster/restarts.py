@@ -42,13 +42,11 @@ _RISKS = {
 REFUSED_BY_QUEUE = "would not be admitted by its queue again"
 
 
-def lost_pods(
-    cluster: Cluster, pods: Sequence[Pod], *, gone: Iterable[Pod] = (), waiting: Iterable[Pod] = ()
-) -> dict[ObjectKey, str]:
+def lost_pods(cluster: Cluster, pods: Sequence[Pod], *, gone: Iterable[Pod] = ()) -> dict[ObjectKey, str]:
     """Return those of the pods that might not come back if all leave, each with words that follow its name."""
     found = {pod.key: _RISKS[risk] for pod in pods if (risk := return_risk(cluster.jobs, (pod,)))}
     replaced = [pod for pod in pods if pod.key not in found]
-    return found | dict.fromkeys(queue_refusals(cluster, replaced, gone=gone, waiting=waiting), REFUSED_BY_QUEUE)
+    return found | dict.fromkeys(queue_refusals(cluster, replaced, gone=gone), REFUSED_BY_QUEUE)
 
 
 def queue_refusals(

@@ -38,7 +38,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import CONTROLLER, LONGEST_WAIT_SECONDS, MOVE, REPLACEMENT, Hold, hold_key
 from dra_scheduling.model.crds.kueue import KueueWorkload
 from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE
-from dra_scheduling.model.eviction_causes import EvictionCause
+from dra_scheduling.model.eviction_causes import BY_EVICTION_API, EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod
 from dra_scheduling.model.shards import NODE_ELSEWHERE
@@ -50,7 +50,7 @@ SLACK_SECONDS = 5.0
 COLLECTION_SECONDS = 600.0
 """For so long a deleted owner is remembered. The garbage collector deletes its pods only after it."""
 TO_BE_REPLACED = frozenset({EvictionCause.DEVICE_FAULT, EvictionCause.COLLISION})
-EVICTED = frozenset({"EvictionByEvictionAPI", "PreemptionByScheduler"})
+EVICTED = frozenset({BY_EVICTION_API, "PreemptionByScheduler"})
 _CHANGES_NODES = ClusterEvent.SLICES | ClusterEvent.NODE
 
 
