@@ -123,9 +123,17 @@ class ReclaimRights:
         """Why the job may not reclaim at all, or None."""
         self._demand = {name: amount for one in self._ways for name, amount in one.items()}
         self._asks_for_gpus, self._reclaimer = GPU in reclaimer.demand, reclaimer
+        # A job that has quota of one model may have been placed on another, which it only borrows.
+        is_owed = reclaimer.full_ancestors and any(map(self._fits_own_quota, self._ways))
+        self._full = reclaimer.full_ancestors if is_owed else frozenset[str]()
         self._balance = ShareBalance(table, reclaimer.queue, reclaimer.demand, self._demand, reclaimer.others)
         self._passed: dict[tuple[str, int, str, int], Amounts] = {}
         self.compare_with(victim_queues)
+
+    def _fits_own_quota(self, demand: Amounts) -> bool:
+        leaf = self._table.tree.leaf(self._reclaimer.queue)
+        held = plus(self._held_again(leaf), self._released, -1)
+        return not self._table.above_share(leaf, demand, self._table.deserved(leaf), held)
 
     def compare_with(self, victim_queues: frozenset[str]) -> None:
         """Take other `victim_queues`. The cluster must still be as it was when these rights were made."""
@@ -183,7 +191,7 @@ class ReclaimRights:
 
     def claimed_from(self, queue: str) -> Collection[str]:
         """Return what the job asks for, and all models of GPUs if the queue fills a limit that is in its way."""
-        if not (full := self._reclaimer.full_ancestors) or full.isdisjoint(self._path(queue)):
+        if not self._full or self._full.isdisjoint(self._path(queue)):
             return self._demand
         return list(dict.fromkeys((*self._demand, *self._table.tree.models.instead_of_gpu)))
 
