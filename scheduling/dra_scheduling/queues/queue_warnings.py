@@ -80,6 +80,16 @@ def _no_device_text(model: DeviceResource) -> str:
     return f"no ready node has a device of {model.name}: check its {field}"
 
 
+def _earlier_text(tree: QueueTree, resource: str) -> str:
+    """Tell the definition that is in force. No Queue shows it any more, and the repair needs it."""
+    earlier = tree.device_resources.get(resource)
+    if earlier is not None and earlier == DeviceResource(resource, (), node_selector=earlier.node_selector):
+        shown = "nodeSelector " + ",".join(f"{key}={value}" for key, value in earlier.node_selector)
+    else:
+        shown = "see kubectl get holdsets -o yaml"
+    return f"until one has, the earlier definition applies ({shown})"
+
+
 def _about_definitions(tree: QueueTree, written: QueueTerms) -> Iterator[QueueProblem]:
     overruled = tree.repaired.overruled
     for resource, path in written.paths.items():
@@ -88,11 +98,11 @@ def _about_definitions(tree: QueueTree, written: QueueTerms) -> Iterator[QueuePr
             yield QueueProblem("DeviceResourceUndefined", path, message, is_mistake=True)
         elif (unmatched := overruled.get(resource)) is not None:
             if unmatched in written.defined:
-                message = f"{_no_device_text(unmatched)}; until one has, the earlier definition applies"
+                message = f"{_no_device_text(unmatched)}; {_earlier_text(tree, resource)}"
                 yield QueueProblem(ModelGap.ABSENT.value, path, message, is_mistake=True)
         elif resource in overruled or not (resource in BUILT_IN_RESOURCES or resource in tree.device_resources):
             effect = (
-                " any more; until one has, the earlier definition applies"
+                f" any more; {_earlier_text(tree, resource)}"
                 if resource in overruled
                 else f", so nothing is charged to it{did_you_mean(resource, tree.device_resources)}"
             )

@@ -314,4 +314,5 @@ def test_the_commands_tell_of_a_mistake_in_a_dump() -> None:
 
     for text in (" ".join(one.split()) for one in said):
         assert "selectors for h100 any more; until one has, the earlier definition applies" in text
+        assert "applies (nodeSelector model=h100)" in text
         assert "left out the l4 quota, which stays 2" in text
