@@ -66,6 +66,12 @@ def test_every_device_is_shown_with_its_claim_and_request_those_of_extended_reso
     ]
 
 
+def test_a_pod_that_is_ending_does_not_look_like_one_that_runs() -> None:
+    ending = POD | {"metadata": {"name": "p", "uid": UID, "deletionTimestamp": "2026-05-04T12:00:00Z"}}
+    told = json.loads(dra("simulate", "-", "-o", "json", "--explain", "p", text=json.dumps(ending)).out)
+    assert told["explanation"]["outcome"] == "is being deleted from node n1"
+
+
 def test_a_person_reads_them_as_a_table() -> None:
     shown = explained(claim("p-pair", "gpus", "gpu-0"), form="table").split("Pod default/p: ")[1]
     assert shown == (
