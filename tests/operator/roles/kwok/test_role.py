@@ -366,6 +366,19 @@ async def test_containers_with_devices_are_reported_as_stopped_before_their_pod_
 
 
 @on_virtual_clock
+async def test_a_deleted_pod_of_a_job_gets_the_final_phase_that_its_replacement_waits_for() -> None:
+    machines = Machines()
+    machines.instance_type()
+    machines.claim()
+    machines.pod()
+    machines.server.edit(POD, {"metadata": {"finalizers": ["batch.kubernetes.io/job-tracking"]}})
+    async with machines.role():
+        await machines.until(lambda: machines.get(POD).get("status", {}).get("phase") == "Running")
+        machines.server.edit(POD, {"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}})
+        await machines.until(lambda: machines.get(POD)["status"]["phase"] == "Failed")
+
+
+@on_virtual_clock
 async def test_a_changed_type_reaches_the_slices_that_are_there() -> None:
     machines = Machines()
     machines.instance_type(count=130)
