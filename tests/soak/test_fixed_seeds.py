@@ -14,6 +14,7 @@ from dra_histories.node_fault_plans import FIRST_NODE_FAULTS
 from dra_histories.service_plans import FIRST_SERVICES
 from dra_histories.two_way_plans import FIRST_TWO_WAYS
 from dra_soak.__main__ import main
+from dra_soak.chores.chore_plans import FIRST_CHORES
 from dra_soak.plans import FIRST_MEASURED, FIRST_MIXED, FIRST_SHARDED, FIRST_WITH_GUESTS
 from dra_soak.planted import PLANTED
 
@@ -51,6 +52,7 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
         FIRST_NODE_FAULTS,
         FIRST_MODELS + 54,
         FIRST_WITH_GUESTS + 50,
+        FIRST_CHORES,
     ],
     ids=[
         "shards",
@@ -63,6 +65,7 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
         "node faults",
         "volumes beside a node with MIG",
         "a drained leader's workers",
+        "chores",
     ],
 )
 def test_the_invariants_hold_in_other_kinds_of_seeds(seed: int) -> None:

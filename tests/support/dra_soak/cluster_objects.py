@@ -5,6 +5,7 @@ from dra_histories.manifests import DRIVER, PRODUCT, RACK, RESOURCES, manifest, 
 
 FABRIC, FABRIC_DEVICES = "fabric.example.com", 2
 POOL, MACHINE_GPUS, MACHINE_RACK, MACHINE_ZONE = "pool", 4, 9, "zone-a"
+EDITION = "example.com/edition"
 MACHINE = NodeSet(POOL, MACHINE_GPUS, has_dra=True, rack=MACHINE_RACK, model="h100")
 
 
@@ -45,7 +46,7 @@ def instance_type(attach_limits: dict[str, int] | None = None, name: str = "four
 def node_pool(machines: int, edition: int = 0, *, expire_after: int = 0, grace: int = 0) -> dict:
     """Return the NodePool. The machines of an earlier `edition` have drifted. Zero seconds stand for never."""
     template = {
-        "metadata": {"labels": {RACK: f"r{MACHINE_RACK}", PRODUCT: MACHINE.model, "example.com/edition": str(edition)}},
+        "metadata": {"labels": {RACK: f"r{MACHINE_RACK}", PRODUCT: MACHINE.model, EDITION: str(edition)}},
         "spec": {
             "nodeClassRef": {"group": "dra-scheduler.dev", "kind": "InstanceType", "name": "default"},
             "requirements": [],

@@ -10,6 +10,8 @@ from dra_histories.manifests import mig_classes
 from dra_histories.namespace_plans import STRANGER
 from dra_histories.plans import TRAIN, Step, Wish
 from dra_histories.play import Outside
+from dra_soak.chores.administrator import empty_node, patch_queue
+from dra_soak.chores.chore_plans import CHEAPEN, EDIT_POOL, EMPTY_NODE, PATCHES
 from dra_soak.cluster_objects import MACHINE_GPUS, instance_type, node_pool
 from dra_soak.kueue_jobs import KueueJobs
 from dra_soak.plans import SoakPlan
@@ -29,6 +31,7 @@ class SoakOutside(Outside):
         self._kueue, self._impatient = KueueJobs(world), plan.impatient
         super().__init__(world, plan)
         self._machines, self._edition, self._duds_until = plan.machines, 0, 0.0
+        self._pool_terms: dict[str, int] = {}
         self._planned = [one.name for one in plan.wishes]
         if plan.machines:
             world.save(instance_type(plan.storage and plan.storage.limits))
@@ -38,14 +41,15 @@ class SoakOutside(Outside):
 
     def act(self, step: Step) -> None:
         world = self._world
-        if step.verb in {"driver", "drift", "dud", "terminate", *PROVISIONER_VERBS}:
+        if step.verb in {"driver", "drift", "dud", "terminate", CHEAPEN, EDIT_POOL, *PATCHES, *PROVISIONER_VERBS}:
             world.note(ev.Acted(step.verb, step.target))
         match step.verb:
             case "driver":
                 world.restart_driver(step.target, step.number)
-            case "drift":
-                self._edition += 1
-                world.save(node_pool(self._machines, self._edition))
+            case verb if verb in {"drift", EDIT_POOL}:
+                self._edition += verb == "drift"
+                self._pool_terms |= dict(step.fields)
+                world.save(node_pool(self._machines, self._edition, **self._pool_terms))
             case "dud":
                 self._duds_until = world.now + step.number
             case "terminate":
@@ -53,8 +57,22 @@ class SoakOutside(Outside):
                     world.stored.delete(claims[step.number % len(claims)])
             case verb if verb in PROVISIONER_VERBS:
                 self._storage.disturb(step)
+            case verb if verb in {EMPTY_NODE, CHEAPEN, *PATCHES}:
+                self._do_chore(step)
             case _:
                 self._on_work(step, self._workloads.get(step.target))
+
+    def _do_chore(self, step: Step) -> None:
+        if step.verb == EMPTY_NODE:
+            used = [one.node for one in self._world.pods.values() if one.made.workload == step.target]
+            node = max(self._nodes, key=used.count)
+            self.act(Step(0, "cordon", node))
+            empty_node(self._world, node)
+            self._world.after(step.number, self.act, Step(0, "uncordon", node))
+        elif step.verb == CHEAPEN:
+            self._world.save(instance_type(name="cheaper", price=2))
+        else:
+            patch_queue(self._world, step)
 
     def _on_work(self, step: Step, workload: Workload | None) -> None:
         world, is_live = self._world, workload is not None and not workload.has_ended

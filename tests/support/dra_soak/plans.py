@@ -33,6 +33,7 @@ from dra_histories.put_off_plans import FIRST_PUT_OFF, with_further_sets
 from dra_histories.rival_plans import FIRST_SHARED, with_rival
 from dra_histories.service_plans import FIRST_SERVICES, serving_plan, with_placeholders, with_services
 from dra_histories.two_way_plans import FIRST_TWO_WAYS, with_two_ways
+from dra_soak.chores.chore_plans import FIRST_CHORE, FIRST_CHORES, MOMENTS, chore_plan
 from dra_soak.idleness.use_plans import UsePlan, with_measured_use
 from dra_soak.network import WATCH_FAULTS, WRITE_FAULTS
 from dra_soak.storage.storage_plans import StoragePlan, provisioner_faults, random_storage
@@ -43,6 +44,8 @@ MACHINE_VERBS = {"terminate": 2, "drift": 1, "dud": 1}
 MAY_SHARE = {"Pod", "Deployment", "Job", "Gang"}
 NETWORK_FAULTS = (*WRITE_FAULTS, *WATCH_FAULTS, "slow_thread")
 BLOWS = {"kill": 4, "stop": 1, "pause": 4, "cut_off": 1, "hold_back": 2, "skew": 1, "expire": 2, "deny": 2}
+REBOOT = "reboot"
+"""A blow that kills all replicas, so that only what is stored is left."""
 AIMS = ("", "", "", "/bindrequests", "/resourceclaims", "/binding", "/eviction", "/nodeclaims")
 LONE_KINDS = {"Pod", "Deployment", "Job"}
 AMBUSH_CHANCE, ECHO_CHANCE, ECHO_SECONDS = 0.6, 0.5, 120.0
@@ -159,7 +162,8 @@ class SoakPlan(NamedTuple):
 
 
 def soak_plan(seed: int) -> SoakPlan:
-    return _of_range(seed)._replace(is_watched_at_rest=Random(f"rest {seed}").random() < WATCHED)
+    plan = _chores(seed) if seed >= FIRST_CHORES else _of_range(seed)
+    return plan._replace(is_watched_at_rest=Random(f"rest {seed}").random() < WATCHED)
 
 
 def _of_range(seed: int) -> SoakPlan:
@@ -304,6 +308,29 @@ def _history(seed: int, plan: Plan) -> SoakPlan:
         settings["DRA_GPU"] = f"{DRIVER},{MIG},{GPU},counter=memory"
     parts = plan.nodes, plan.queues, plan.wishes, sorted(steps, key=lambda one: one.time), storms, blows
     return _with_late_creations(dice, SoakPlan(seed, *map(tuple, parts), (), plan.machines), settings)
+
+
+def _chores(seed: int) -> SoakPlan:
+    """Return the chores with faults at the writes that they cause. The scheduler has its default settings."""
+    dice, plan = Random(f"soak {seed}"), chore_plan(seed)
+    lease, storms, blows = dice.choice([60, 90]), [], []
+    chores = (one for one in plan.steps if one.time > FIRST_CHORE)
+    moments = [(one.time + later, aim) for one in chores for later, aim in MOMENTS.get(one.verb, ())]
+    for time, aim in sorted(dice.sample(moments, 5)):
+        if dice.random() < 0.4 and all(one.time + one.seconds < time - 1 for one in storms):
+            storms.append(_storm(dice, time - 1, dice.choice([30, 60, 200])))
+        blow = _blow(dice, time - 0.1, lease)
+        blow = blow if blow.verb == "deny" else blow._replace(aim=aim, write=dice.randrange(4))
+        blows.append(blow._replace(verb=REBOOT, seconds=dice.choice([1, 8])) if dice.random() < 0.3 else blow)
+    parts = plan.nodes, plan.queues, plan.wishes, plan.steps, storms, blows
+    found = SoakPlan(seed, *map(tuple, parts), machines=plan.machines, optional_classes=plan.optional_classes)
+    settings = (("DRA_LEASE_SECONDS", str(lease)),)
+    found = _with_late_creations(dice, found, dict(settings))
+    return found._replace(
+        blows=tuple(one._replace(time=max(one.time, FIRST_CHORE + 10)) for one in found.blows),
+        ambushes=tuple(one._replace(time=max(one.time, FIRST_CHORE + 10)) for one in found.ambushes),
+        settings=settings,
+    )
 
 
 def _sooner(time: int) -> int:

@@ -22,9 +22,13 @@ from dra_operator.roles.scheduler.writers.idle_conditions import IdleConditionWr
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
+from dra_scheduling.disruption.execution import Close, MarkClosed, _closed_or_open
 from dra_scheduling.jobs.members.remainder_terms import RemainderTerms
 from dra_scheduling.jobs.sources.kueue_workloads import _why_stopped
+from dra_scheduling.model.crds.holds import COOLDOWN, QUEUE_SPEC, HoldSetSpec
+from dra_scheduling.state.stored_holds import StoredHolds
 from dra_scheduling.volumes.node_volumes import NodeVolumes
+from dra_soak.chores.chore_plans import FIRST_CHORES
 from dra_soak.plans import FIRST_AUTOSCALED, FIRST_FULL, FIRST_MEASURED, FIRST_MIXED, FIRST_WITH_GUESTS
 
 _WRITE_HOLDS = HoldWriter._replace
@@ -38,6 +42,8 @@ _TAKE_READING = IdleConditionWriter._take  # noqa: SLF001  it is replaced
 _PROTECTION = "dra_scheduling.charges.protected_pods.ProtectedPods"
 _REMAINDER = "dra_scheduling.jobs.members.remainder_terms"
 _IS_GUEST = RemainderTerms.is_guest
+_READ_HOLDS = StoredHolds.set_object
+_WRITERS = "dra_operator.roles.scheduler.writers"
 _KUEUE = "dra_scheduling.jobs.sources.kueue_workloads"
 
 
@@ -63,6 +69,22 @@ def _no_guest_for(module: str) -> dict[str, object]:
         return not inspect.currentframe().f_back.f_globals["__name__"].endswith(module) and _IS_GUEST(terms, pod)
 
     return {f"{_REMAINDER}.RemainderTerms.is_guest": is_guest}
+
+
+def _unread_holds(kind: str) -> dict[str, object]:
+    """Return the patch by which holds of this kind are stored, and no later process takes them up."""
+
+    def set_object(holds, key, value):
+        others = value and replace(value, spec=HoldSetSpec(tuple(one for one in value.spec.holds if one.kind != kind)))
+        return _READ_HOLDS(holds, key, others)
+
+    return {"dra_scheduling.state.stored_holds.StoredHolds.set_object": set_object}
+
+
+def _taint_only_with_mark(*arguments):
+    steps = [*_closed_or_open(*arguments)]
+    is_new = any(isinstance(one, MarkClosed) for one in steps)
+    return (one for one in steps if is_new or not isinstance(one, Close))
 
 
 def _end_call_and_start_nets(queue, tried, now) -> None:
@@ -335,4 +357,30 @@ PLANTED = {
     ),
     "no-surge": Plant("a rollout borrows nothing", {f"{_PROTECTION}.is_surge": lambda *_: False}, FIRST_SERVICES),
     "unsafe-service": Plant("no quota protects a replica", {f"{_PROTECTION}._fits": lambda *_: False}, FIRST_SERVICES),
+    "forgotten-queue": Plant(
+        "a restart forgets what a Queue was before a mistaken edit", _unread_holds(QUEUE_SPEC), FIRST_CHORES
+    ),
+    "forgotten-cooldown": Plant("a restart forgets a forced deletion", _unread_holds(COOLDOWN), FIRST_CHORES),
+    "forgotten-cause": Plant(
+        "only the leader that evicts a stale gang knows why",
+        {f"{_WRITERS}.podgroups.GroupWriter._note_cause": _at_once},
+        FIRST_CHORES,
+    ),
+    "half-closed": Plant(
+        "a drifted node stays open after a crash between its mark and its taint",
+        {"dra_scheduling.disruption.execution._closed_or_open": _taint_only_with_mark},
+        FIRST_CHORES,
+    ),
+    "false-record": Plant(
+        "each victim of a promise is told that it was moved",
+        {"dra_scheduling.model.crds.bindrequests.BindPromise.cause_of": lambda *_: "Consolidate"},
+    ),
+    "no-record": Plant(
+        "no eviction is recorded", {f"{_WRITERS}.eviction_history.EvictionHistoryWriter._write": _at_once}
+    ),
+    "off-the-list": Plant(
+        "a job within its quota is reclaimed while nodes are missing",
+        {"dra_scheduling.victims.final_check._explained": lambda _, found, __: found},
+        FIRST_CHORES,
+    ),
 }

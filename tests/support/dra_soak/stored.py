@@ -1,5 +1,6 @@
 """The API server as the world and the checker use it: no faults, no lag, and kinds by their names in manifests."""
 
+import json
 import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping
@@ -90,6 +91,9 @@ class Stored:
         binding = {"metadata": {"name": pod["metadata"]["name"]}, "target": {"name": node}}
         self._call("POST", f"{self.server.path_of(pod)}/binding", binding)
 
+    def evict(self, pod: dict) -> None:
+        self._call("POST", f"{self.server.path_of(pod)}/eviction", {"metadata": {"name": pod["metadata"]["name"]}})
+
     def delete(self, raw: dict, grace: int | None = None) -> None:
         if self.find(raw):
             self._call("DELETE", self.server.path_of(raw), None if grace is None else {"gracePeriodSeconds": grace})
@@ -111,6 +115,18 @@ def is_binding(old: dict | None, new: dict | None) -> bool:
     return bool(
         old and new and new["spec"].get("nodeName") and not old["spec"].get("nodeName") and not is_finished(new)
     )
+
+
+def is_being_deleted(old: dict | None, new: dict | None) -> bool:
+    """Whether this change begins an object's deletion."""
+    return bool(
+        old and "deletionTimestamp" not in old["metadata"] and (not new or "deletionTimestamp" in new["metadata"])
+    )
+
+
+def decision_of(claim: dict, annotation: str = "disruption") -> dict:
+    """Return why a NodeClaim is to go, or with `replaces` why it has come; empty if it does not say."""
+    return json.loads(claim["metadata"].get("annotations", {}).get(f"dra-scheduler.dev/{annotation}") or "{}")
 
 
 def live_machines(stored: Stored) -> dict[str, dict]:

@@ -11,7 +11,7 @@ from dra_soak.checker.soak_checker import SoakChecker
 from dra_soak.division import SHARDS
 from dra_soak.network import NO_FAULTS, FaultRates, Network
 from dra_soak.outside import SoakOutside
-from dra_soak.plans import Ambush, Blow, SoakPlan, Storm
+from dra_soak.plans import REBOOT, Ambush, Blow, SoakPlan, Storm
 from dra_soak.replica import GRACE_SECONDS, Replica
 from dra_soak.world import SoakWorld
 
@@ -112,6 +112,13 @@ class Storms:
     def _hit(self, blow: Blow, replica: Replica) -> None:
         if self._aimed.pop(blow, None) is None or not replica.is_running:
             return
+        if blow.verb == REBOOT:
+            for one in [each for each in self.replicas if each.is_running]:
+                self._strike(blow._replace(verb="kill"), one)
+        else:
+            self._strike(blow, replica)
+
+    def _strike(self, blow: Blow, replica: Replica) -> None:
         seconds = abs(blow.seconds) + GRACE_SECONDS * (blow.verb == "stop")
         leads = " ".join(sorted(replica.leads)) or "nothing"
         self._trouble(blow.verb, f"{replica.name} for {blow.seconds:g}s, which leads {leads}", seconds)

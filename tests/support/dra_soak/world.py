@@ -168,6 +168,11 @@ class SoakWorld:
         if pod.is_active and (raw := self._object(pod)):
             self.stored.delete(raw)
 
+    def evict(self, pod: LivePod) -> None:
+        """Call the Eviction API, which raises if a budget forbids it."""
+        if pod.is_active and (raw := self._object(pod)):
+            self.stored.evict(raw)
+
     def force(self, pod: LivePod) -> None:
         """Remove a pod at once, while its containers run on."""
         if not pod.phase and (raw := self._object(pod)):
@@ -252,7 +257,7 @@ class SoakWorld:
             self._gone(pod, "Failed")
         elif not pod.node and new["spec"].get("nodeName"):
             self._bound(pod, new)
-        elif pod.is_active and not pod.is_ready and _is_ready(new):
+        elif pod.is_active and not pod.is_ready and _has_condition(new, "Ready"):
             pod.is_ready = True
             if pod.owner.serves:
                 self.note(ev.Ready(pod.made.pod))
@@ -284,7 +289,7 @@ class SoakWorld:
 
     def _leaves(self, pod: LivePod, raw: dict) -> None:
         is_evicted = not (self.stored.is_ours or self._has_lost_leader(pod, raw))
-        pod.is_disrupted |= is_evicted
+        pod.is_disrupted |= is_evicted or _has_condition(raw, "DisruptionTarget")
         self.note(self.evicted(raw) if is_evicted else ev.Deleted(pod.made.pod))
         pod.left_at, pod.is_ready = self.now, False
         # On a machine of the NodePool, the role `kwok` is the kubelet.
@@ -310,5 +315,5 @@ class SoakWorld:
             self.stored.report(raw, started(raw, self.stored.timestamp(), is_ready=is_ready and not pod.made.is_broken))
 
 
-def _is_ready(pod: dict) -> bool:
-    return any(one["type"] == "Ready" and one["status"] == "True" for one in pod["status"].get("conditions", ()))
+def _has_condition(pod: dict, kind: str) -> bool:
+    return any(one["type"] == kind and one["status"] == "True" for one in pod["status"].get("conditions", ()))

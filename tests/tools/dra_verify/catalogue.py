@@ -46,6 +46,7 @@ SOAKS = {
     "models": ("FIRST=10000000",),
     "services": ("FIRST=12000000",),
     "day-two": ("FIRST=13000000",),
+    "chores": ("FIRST=70000000",),
 }
 OF_ONE_SIZE = (
     Suite("full", ("make", "test-all", "FULL=1")),

@@ -12,6 +12,8 @@ from dra_soak.checker.trouble import Trouble, moments
 from dra_soak.plans import LONGEST_SKEW
 
 DRAINED = "Drained"
+CAUSES = {ev.MISSING_NODES: ev.MISSING_NODES} | dict.fromkeys((ev.PRIORITY, ev.SERVICE, ev.CRITICAL_POD), ev.PREEMPT)
+"""By a victim's detail, the cause that goes before the reason of its promise."""
 
 
 class Promise(NamedTuple):
@@ -20,10 +22,8 @@ class Promise(NamedTuple):
     time: float
     decision: str
     preemptor: str
-    reasons: dict[str, str]
-    """By the name of each victim."""
-    victims: dict[str, str]
-    """Their names, by UID."""
+    victims: dict[str, ev.Evicted]
+    """By UID."""
     deletable: frozenset[str]
     """The UIDs of those that may go against a budget."""
 
@@ -39,35 +39,50 @@ class EvictionRights:
         if old and (key := _version(old)) in self._promises and (not new or _version(new) != key or has_ended(new)):
             self._ended.setdefault(key, now)
         if new and (promise := new["spec"].get("promise")) and (key := _version(new)) not in self._promises:
-            victims = {one["uid"]: one["name"] for one in promise.get("victims", ())}
             decision = new["spec"].get("gang", {}).get("id") or str(key)
             preemptor = promise.get("spareFor") or new["spec"]["podName"]
-            reasons = {one["name"]: one.get("reason", promise["reason"]) for one in promise.get("victims", ())}
+            victims = {one["uid"]: _eviction(one, promise, preemptor) for one in promise.get("victims", ())}
             marked = (one for one in promise.get("victims", ()) if one.get("borrowed") or one.get("violatesBudget"))
             deletable = frozenset(one["uid"] for one in marked)
-            self._promises[key] = Promise(now, decision, preemptor, reasons, victims, deletable)
+            self._promises[key] = Promise(now, decision, preemptor, victims, deletable)
 
-    def judge(self, pod: Member, uid: str) -> tuple[ev.Evicted, str]:
-        """Return the eviction with the reason that justifies it; else also what is wrong."""
+    def judge(self, pod: Member, uid: str, cause: str = "") -> tuple[ev.Evicted, str]:
+        """Return the eviction with the reason that justifies it, this `cause` or any; else also what is wrong."""
         oldest, why = self._trouble.oldest_view(self._books.now), ""
         for key, promise in reversed(self._promises.items()):
-            if uid in promise.victims and self._ended.get(key, inf) >= oldest:
+            promised = promise.victims.get(uid)
+            if promised and cause in {"", promised.reason} and self._ended.get(key, inf) >= oldest:
                 if not (fault := self._fault_of(pod, promise)):
-                    return ev.Evicted(pod.made.pod, promise.reasons[promise.victims[uid]], promise.preemptor), ""
+                    return promised, ""
                 why = why or fault
         for books in moments(self._history, self._books, oldest):
             for eviction in _unpromised(pod.made) if _runs(books, pod.made) else ():
-                if not _fault(books, [eviction], pod.made.pod):
+                if cause in {"", eviction.reason} and not _fault(books, [eviction], pod.made.pod):
                     return eviction, ""
         why = why or f"{pod.made.pod} is evicted, though no promise names it and neither its gang nor its GPUs failed"
         return ev.Evicted(pod.made.pod, "NoRight"), why
+
+    def as_of(self, position: int) -> tuple[EvictionRights, Books]:
+        """Return the rights and the books as they were just before this event of the history."""
+        history, books = self._history[:position], Books()
+        for time, event in history:
+            books.now = time
+            books.add(event)
+        books.now = self._history[position][0]
+        past = EvictionRights(history, books, self._trouble, self._is_in_way)
+        past._promises, past._ended = self._promises, self._ended
+        return past, books
+
+    def ever_promised(self, uid: str) -> list[ev.Evicted]:
+        """Return the pod's eviction as each promise has had it."""
+        return [one.victims[uid] for one in self._promises.values() if uid in one.victims]
 
     def deletion_fault(self, pod: Member, uid: str) -> str:
         """Return why the pod may not be deleted, which passes any budget; empty if a promise rightly allows it."""
         name, oldest, why = pod.made.pod, self._trouble.oldest_view(self._books.now), "no promise allows that"
         for key, promise in self._promises.items():
             if uid in promise.deletable and self._ended.get(key, inf) >= oldest:
-                eviction = ev.Evicted(name, promise.reasons[name], promise.preemptor)
+                eviction = promise.victims[uid]
                 for books in moments(self._history, self._books, self._trouble.oldest_view(promise.time)):
                     if _runs(books, pod.made) and not (
                         why := Evictions(books, [eviction], books.now).why_budget_holds(books.pods[name])
@@ -77,21 +92,21 @@ class EvictionRights:
 
     def promised(self, pod: Member, time: float) -> ev.Evicted | None:
         """Return the pod's eviction, if a promise that is open at this time names it and no earlier pod of its name."""
-        name = pod.made.pod
         for key, promise in reversed(self._promises.items()):
-            if name in promise.reasons and pod.created_at <= promise.time <= time <= self._ended.get(key, inf):
-                return ev.Evicted(name, promise.reasons[name], promise.preemptor)
+            found = next((one for one in promise.victims.values() if one.pod == pod.made.pod), None)
+            if found and pod.created_at <= promise.time <= time <= self._ended.get(key, inf):
+                return found
         return None
 
     def _fault_of(self, pod: Member, promise: Promise) -> str:
         parts = [one for one in self._promises.values() if one.decision == promise.decision]
-        victims = {name: one for one in (*parts, promise) for name in one.victims.values()}
+        victims = {each.pod: each for one in (*parts, promise) for each in one.victims.values()}
         first, since = "", self._trouble.oldest_view(promise.time)
         earlier = self._earlier_needs(pod.gang.name, since, promise.time)
         for books in moments(self._history, self._books, since):
             if _runs(books, pod.made):
                 evicted = [
-                    ev.Evicted(name, one.reasons[name], one.preemptor)
+                    one
                     for name, one in victims.items()
                     if name in books.pods and books.pods[name].runs and one.preemptor in books.known
                 ]
@@ -120,6 +135,13 @@ def has_ended(request: dict) -> bool:
     status = request.get("status", {})
     is_current = status.get("observedGeneration", 0) in {0, request["metadata"]["generation"]}
     return is_current and status.get("phase") in {"Succeeded", "Failed"}
+
+
+def _eviction(victim: dict, promise: dict, preemptor: str) -> ev.Evicted:
+    detail = victim.get("detail", "")
+    cause = CAUSES.get(detail) or victim.get("reason", promise["reason"])
+    nodes = tuple(promise.get("missingNodes", ())) if cause == ev.MISSING_NODES else None
+    return ev.Evicted(victim["name"], cause, preemptor, nodes, detail)
 
 
 def _version(request: dict) -> tuple[str, int]:

@@ -1,6 +1,5 @@
 """Judges each change that the API server stores. It reads plain objects, and imports nothing of the operator."""
 
-import json
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
@@ -18,7 +17,16 @@ from dra_soak.checker.shared_nodes import SharedNodes
 from dra_soak.checker.trouble import Trouble, moments
 from dra_soak.checker.volumes import has_needed_attachment
 from dra_soak.kubelet import claim_names
-from dra_soak.stored import Stored, devices_of, is_binding, is_launched, live_machines, machine_limit
+from dra_soak.stored import (
+    Stored,
+    decision_of,
+    devices_of,
+    is_being_deleted,
+    is_binding,
+    is_launched,
+    live_machines,
+    machine_limit,
+)
 
 Faults = Iterator[tuple[str, str]]
 
@@ -186,15 +194,14 @@ class Safety:
             replaced = {name for one in alive.values() for name in _replaced_by(one)}
             if sum(is_launched(alive[name]) for name in alive.keys() - replaced) > machine_limit(self._stored):
                 yield "limit", f"{new['metadata']['name']} takes the NodePool over its limit"
-        elif (
-            old
-            and "deletionTimestamp" not in old["metadata"]
-            and (new is None or "deletionTimestamp" in new["metadata"])
-        ):
-            node = old["metadata"]["name"]
-            if not self._stored.is_ours and all(_is_protected(books, node) for books in self._views()):
+        elif is_being_deleted(old, new) and not self._stored.is_ours:
+            node, reason = old["metadata"]["name"], decision_of(old).get("reason")
+            # The judge of removals says when an old node has waited long enough.
+            pools = (one["spec"]["template"]["spec"] for one in self._stored.of("NodePool").values())
+            is_timed = reason == ev.DRIFTED and any("terminationGracePeriod" in one for one in pools)
+            if not (reason == ev.EXPIRED or is_timed) and all(_is_protected(books, node) for books in self._views()):
                 yield "right", f"the NodeClaim {node} is deleted under a running gang, a guest or a pod of Kueue"
-            if not self._stored.is_ours and _reason_to_go(old) == "Underutilized":
+            if reason == ev.UNDERUTILIZED:
                 for name in self._lone_pods_on(node):
                     yield "right", f"the NodeClaim {node} is consolidated under {name}, which does not come back"
 
@@ -215,15 +222,9 @@ def _bind_failure(pod: dict) -> dict | None:
     return next((one for one in pod.get("status", {}).get("conditions", ()) if one.get("reason") == "BindFailed"), None)
 
 
-def _reason_to_go(claim: dict) -> str:
-    text = claim["metadata"].get("annotations", {}).get("dra-scheduler.dev/disruption")
-    return json.loads(text)["reason"] if text else ""
-
-
 def _replaced_by(claim: dict) -> list[str]:
     """A replacement is created before the nodes that it stands for are deleted, and takes their place in the limit."""
-    text = claim["metadata"].get("annotations", {}).get("dra-scheduler.dev/replaces")
-    return json.loads(text)["nodeClaims"] if text else []
+    return decision_of(claim, "replaces").get("nodeClaims", [])
 
 
 def _tainted(books: Books, node: str) -> tuple[str, ...]:

@@ -19,8 +19,10 @@ from dra_soak.checker.daily_hours import DailyHoursJudge
 from dra_soak.checker.idle_pods import IdleJudge
 from dra_soak.checker.kueue_fractions import FractionJudge
 from dra_soak.checker.loose_ends import loose_ends
+from dra_soak.checker.machines import MachineJudge
 from dra_soak.checker.records import braked, held
 from dra_soak.checker.safety import Safety
+from dra_soak.checker.told_causes import RECORD, ToldCauses
 from dra_soak.checker.trouble import Trouble
 from dra_soak.checker.volumes import VolumeJudge, can_mount
 from dra_soak.checker.waiting import Waiting
@@ -36,6 +38,7 @@ INVARIANTS = {
     "fraction": "a fraction that Kueue does not count waits, unless the setting lets it start",
     "limit": "no queue and no NodePool exceeds its limit",
     "right": "every eviction has a right",
+    RECORD: "every EvictionRecord and Event tells the true cause, and outside faults no eviction lacks its record",
     "idle": "a pod is marked idle, and evicted for that, only if it is, and while Prometheus proves it",
     "part": "no gang starts in part, or stays so",
     "leak": "no claim, BindRequest, hold or machine is left over",
@@ -45,6 +48,7 @@ INVARIANTS = {
     "start": "once the faults stop, every job that fits runs",
     "rest": "once the faults stop, the cluster comes to rest",
     QUIET: invariants.INVARIANTS[QUIET],
+    **{name: invariants.INVARIANTS[name] for name in ("cause", "refused", "saving", "retire")},
     **{
         name: invariants.INVARIANTS[name]
         for name in (*PATIENCE, "failure", "launch", "outage", "pause", "maintenance", "turn", "tenant", "promise")
@@ -69,8 +73,12 @@ class SoakChecker:
         self.safety = Safety(world, self.trouble, self.broken, counts)
         cooldown = float((settings or {}).get("DRA_COOLDOWN_SECONDS", COOLDOWN_SECONDS))
         self._fractions = FractionJudge(world, settings or {}, counts)
+        self._told = ToldCauses(world, self.safety.rights, self.trouble, counts)
+        self._machines = MachineJudge(world, self.trouble, self.broken, counts)
         for judge in (
             self._fractions,
+            self._machines,
+            self._told,
             CooldownJudge(world, self.trouble, cooldown, counts),
             VolumeJudge(world.stored, counts),
             AdmissionJudge(world, self.trouble, counts),
@@ -121,7 +129,8 @@ class SoakChecker:
                 self.broken(invariant, f"{text}, since {since:.0f}s")
         for invariant, text in self.waiting.faults(now) if self.waiting else ():
             self.broken(invariant, text)
-        for fault in self._idleness.faults() if self._idleness else ():
+        idle = self._idleness.faults() if self._idleness else ()
+        for fault in (*idle, *self._told.unrecorded(), *self._machines.overdue()):
             self.broken(*fault)
 
     def _awaits_launch(self, gang: Gang) -> bool:
