@@ -42,7 +42,7 @@ _PLACES = {
     r"rules:": "ClusterRole",
     r"resources:\s+(gpu|cpu|memory):": "Queue.spec",
     r"spec: \{minMember:": "PodGroup",
-    r"disruption:": "NodePool.spec",
+    r"disruption:|template:\s+spec:\s+terminationGracePeriod:": "NodePool.spec",
     r"startupTaints:": "NodePool.spec.template.spec",
 }
 
