@@ -53,3 +53,17 @@ def test_no_nodes_are_planned_again_and_again_for_a_pod_that_awaits_a_forced_del
 
     assert [(time, one.node) for time, one in history if isinstance(one, ev.Bound)] == [(0, "n0"), (340, "n0")]
     assert sum(what == "a plan of nodes" for _, what in worlds.pop().work) <= 5
+
+
+def test_a_drifted_node_is_replaced_only_once_no_job_has_reserved_the_limits_of_its_pool():
+    wishes = (
+        Wish("train", "Pod", "a", gpus=2),
+        Wish("chat", "Deployment", "a", size=2),
+        Wish("next", "Pod", "a", gpus=4),
+    )
+    steps = [Step(100 * index, "submit", one.name) for index, one in enumerate(wishes)]
+    steps += Step(1500, "edit pool"), Step(3000, "cancel", "next")
+
+    history = play(Plan((), (ev.QueueSet("a", 8),), wishes, steps, machines=2, upkeep=ev.Upkeep(), rest_seconds=500))
+
+    assert [(time > 3000, one.reason) for time, one in history if isinstance(one, ev.Removes)] == [(True, ev.DRIFTED)]

@@ -171,10 +171,13 @@ class SchedulingSimulation:
             # The queue's figures would change with each search, and each new text is another Event.
             why = REFUSED_BY_QUEUE if one.by_queue else f"fits on no other node: {one.message}"
             return f"pod {one.pod.key} {why}"
-        made = {host.spec.name for host in self._planner.opened}
-        for move in self.moves:
-            if move.node_claim and move.node_claim not in made:
+        pools = {host.spec.name: host.spec.node_pool for host in self._planner.opened}
+        for move in (one for one in self.moves if one.node_claim):
+            if (pool := pools.get(move.node_claim)) is None:
                 return f"pod {move.pod.key} would need NodeClaim {move.node_claim}, which is not initialized"
+            # The job would reserve the new node while that is empty, so the launch would be in vain, again and again.
+            if pool in (reserved := self._planner.new_hosts.reserved_limits).closed_to(move.pod):
+                return f"pod {move.pod.key} would need a new node of NodePool {pool}: {reserved.message(pool)}"
         return ""
 
     def result(self) -> WhatIf:
