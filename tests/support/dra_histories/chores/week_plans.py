@@ -14,12 +14,13 @@ SPAN = 6 * HOUR
 TEAMS = "a", "b", "c"
 """The first mostly serves, the second runs gangs, and the third sweeps."""
 FREEZES = (
-    ev.Freeze("0 1-23/2 * * *", tuple(range(1, 24, 2)), HOUR),
+    ev.Freeze("0 1-5/2 * * *", (1, 3, 5), HOUR),
     ev.Freeze("@daily", (0,), 3 * HOUR),
     # The first day is Thursday the 1st. With a step after the star, either the day or the weekday has to match.
     ev.Freeze("0 0 */2 * mon", (0,), 4 * HOUR),
     ev.Freeze("0 0 * * mon", (), 12 * HOUR),
 )
+"""All are over after the last chore, since each start and end moves reservations, and the cluster has to rest."""
 
 
 def week_plan(seed: int) -> Plan:
