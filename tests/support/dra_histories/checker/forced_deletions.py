@@ -14,6 +14,7 @@ class ForcedDeletions:
     def __init__(self, books: Books) -> None:
         self._books = books
         self._running_until: dict[Member, float] = {}
+        self._forced_at: dict[Member, float] = {}
 
     def see(self, event: ev.Event) -> Iterator[tuple[str, str]]:
         books = self._books
@@ -21,6 +22,12 @@ class ForcedDeletions:
         if isinstance(event, ev.Forced) and books.now > books.down_until:
             pod = books.pods[event.pod]
             self._running_until[pod] = min(pod.leaving_since, books.now) + pod.gang.workload.grace
+            self._forced_at[pod] = books.now
+        elif isinstance(event, ev.Down):
+            # Nor has one stored a hold that stops in the same instant.
+            self._running_until = {
+                pod: end for pod, end in self._running_until.items() if self._forced_at[pod] < books.now
+            }
         elif isinstance(event, ev.Bound):
             for pod, until in self._running_until.items():
                 is_taken = pod.node == event.node and not {*pod.devices}.isdisjoint(event.devices)
