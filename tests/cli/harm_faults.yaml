@@ -4,7 +4,8 @@ design/late-gang-needs-a-placeholder-and-borrowers-of-its-model.yaml: {evicted: 
 design/outage-while-a-placeholder-stays.yaml: {evicted: spare-0 young-0, bound: new-0}
 design/unmoved-job-gets-the-answer-of-a-shorter-one.yaml: {evicted: small-0, bound: long small-0}
 first-use/borrower-evicts-gang.yaml: {says: would lose too much of the fair share}
-first-use/drain-stops-service.yaml: {evicted: sweep-?, bound: chat-0 chat-1}
+# The pods of its sweep have no controller.
+first-use/drain-stops-service.yaml: {says: might not come back}
 promises/borrower-takes-a-team-below-its-quota.yaml: {says: would lose too much of the fair share}
 promises/own-stream-starves-a-borrowing-gang.yaml: {starts: {big: 4}}
 promises/safe-replicas-pin-every-node.yaml: {evicted: "* *", bound: new-0}

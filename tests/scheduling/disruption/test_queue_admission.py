@@ -136,9 +136,7 @@ def test_a_waiting_pod_that_is_ahead_in_line_would_take_the_quota(priority, is_l
 @pytest.mark.parametrize(("limit", "is_lost"), [(2, False), (1, True)])
 def test_a_pod_is_not_moved_to_a_model_that_its_queue_has_no_room_for(limit, is_lost):
     team = queue("team", 3)
-    team["spec"]["deviceResources"] = [
-        {"name": "old", "nodeSelector": {"model": "old"}, "limit": limit}
-    ]
+    team["spec"]["deviceResources"] = [{"name": "old", "nodeSelector": {"model": "old"}, "limit": limit}]
     fleet = three_pods(team, labels=BORROWS)
 
     assert len(stuck(fleet, "a", "b")) == 1 + is_lost
