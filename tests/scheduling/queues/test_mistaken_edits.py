@@ -173,6 +173,20 @@ def test_a_second_mistake_does_not_undo_a_change_in_between() -> None:
     assert site.status().gpus.models == "h100=2,l4=1"
 
 
+@pytest.mark.parametrize(
+    "invalid", [{"maxRunTime": "soon"}, {"resources": {"cpu": {"quota": -5}}}, {"parentQueue": "nobody"}], ids=min
+)
+def test_a_quota_that_is_raised_while_the_queue_is_invalid_is_the_one_that_stays(invalid) -> None:
+    site = Site({**PLAIN, "llm": gpus(quota=2, limit=5)})
+
+    site.patch("llm", invalid)
+    site.patch("llm", gpus(quota=5))
+    site.patch("llm", gpus(quota=None))
+    site.restart()
+
+    assert site.lost_to_vision() == 0
+
+
 def test_a_definition_outlasts_its_queue_until_another_one_has_it_without_a_typo() -> None:
     site = Site({**BY_MODEL, "llm": entries({"name": "h100", "quota": 3}, {**L4, "quota": 2}), "old": entries(H100)})
 

@@ -48,15 +48,18 @@ class QueueEdits(LoopPart):
         if hold or before.defined != after.defined:
             self._keep_definitions(one.name for one in (*before.defined, *after.defined))
         is_harmful = change.is_removed or after.parent != before.parent or after.errors or any(slipped(after, before))
-        if not (hold or is_harmful) or before.errors or tree.terms(old.name).errors:
+        if not (hold or is_harmful) or tree.terms(old.name).errors:
             return
         if hold and hold.queue:
             # The next mistake must not undo what was edited on purpose since the first one.
-            slips = {resource for resource, _ in tree.repaired.slips.get(old.name, ())}
-            spec = _with_earlier(old, hold.queue, slips, tree.terms(old.name).parent)
+            slips, parent = {name for name, _ in tree.repaired.slips.get(old.name, ())}, tree.terms(old.name).parent
+            if before.errors:
+                spec = _with_entries_of(hold.queue, old, _valid_resources(before) - slips, parent)
+            else:
+                spec = _with_entries_of(old, hold.queue, slips, parent)
             self._book.put(replace(hold, queue=_stored(old, spec)))
-        elif self._cluster.charges.charged(old.name):
-            self._keep(_stored(old, _with_earlier(old, old, (), before.parent)), f"for the pods of queue {old.name}")
+        elif not before.errors and self._cluster.charges.charged(old.name):
+            self._keep(_stored(old, _with_entries_of(old, old, (), before.parent)), f"for the pods of queue {old.name}")
 
     @hears(Queue)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
@@ -154,13 +157,19 @@ def _stored(queue: Queue, spec: QueueSpec) -> Queue:
     return Queue(ObjectMeta(name=queue.name, creation_timestamp=queue.metadata.creation_timestamp), spec)
 
 
-def _with_earlier(queue: Queue, earlier: Queue, resources: Collection[str], parent: str) -> QueueSpec:
-    """Return the queue's spec below this parent, with the earlier entries of some resources."""
-    entries = [one for _, one in device_quotas(earlier)[0] if one.name in resources]
+def _valid_resources(terms: QueueTerms) -> set[str]:
+    """Return the resources in whose entries no field is invalid."""
+    bad = [f"{one.path}." for one in terms.errors]
+    return {name for name, path in terms.paths.items() if not any(one.startswith(f"{path}.") for one in bad)}
+
+
+def _with_entries_of(queue: Queue, other: Queue, resources: Collection[str], parent: str) -> QueueSpec:
+    """Return the queue's spec below this parent, with another version's entries of some resources."""
+    entries = [one for _, one in device_quotas(other)[0] if one.name in resources]
     entries += (one for _, one in device_quotas(queue)[0] if one.name not in resources)
     own = queue.spec.resources
     if built_in := {
-        name: getattr(earlier.spec.resources, name, None) for name in BUILT_IN_RESOURCES if name in resources
+        name: getattr(other.spec.resources, name, None) for name in BUILT_IN_RESOURCES if name in resources
     }:
         own = replace(own or QueueResources(), **built_in)
     devices = tuple(entries[:MOST_DEVICE_RESOURCES])
