@@ -815,7 +815,7 @@ spec:
                   description: Why the last launch failed, in the provider's words.
                   type: string
                 observed:
-                  description: Set once a node of the type has offered less than capacity less overhead.
+                  description: Set once a node has differed from the type in its room, its time slices or its DaemonSets.
                   type: object
                   properties:
                     generation:
@@ -823,7 +823,7 @@ spec:
                       type: integer
                       format: int64
                     allocatable:
-                      description: The most that a node has offered of each such resource. Plans count on no more.
+                      description: The most CPU, memory, disk and pods that those nodes offer, where that is too little. It counts in NodePools that have none of them.
                       type: object
                       maxProperties: 64
                       additionalProperties:
@@ -832,6 +832,45 @@ spec:
                           - {type: string}
                         x-kubernetes-int-or-string: true
                         pattern: ^\+?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    nodes:
+                      description: The two newest nodes of each NodePool, even if they are gone. Plans in that NodePool expect the better one.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: object
+                        properties:
+                          nodePool:
+                            description: The node's NodePool.
+                            type: string
+                          nodeClaim:
+                            description: The node's NodeClaim.
+                            type: string
+                          created:
+                            description: When that was created.
+                            type: string
+                            format: date-time
+                          since:
+                            description: When this entry was written.
+                            type: string
+                            format: date-time
+                          allocatable:
+                            description: What the node offers, where that is not capacity less overhead.
+                            type: object
+                            maxProperties: 64
+                            additionalProperties:
+                              anyOf:
+                                - {type: integer}
+                                - {type: string}
+                              x-kubernetes-int-or-string: true
+                              pattern: ^\+?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          labels:
+                            description: The labels that the node got after joining, and that a DaemonSet selects.
+                            type: object
+                            additionalProperties: {type: string}
+                          isDoubted:
+                            description: True once what only this node has lacked counts no longer, so that a second one is tried.
+                            type: boolean
                 conditions:
                   description: Whether the type is valid.
                   type: array

@@ -113,6 +113,7 @@ dra-nodeclaims:
     - [watch, karpenter.sh, nodepools]
     - [watch, karpenter.sh, nodeclaims]
     - [watch, dra-scheduler.dev, instancetypes]
+    - [watch, apps, daemonsets]
     - [patch, karpenter.sh, nodeclaims]
     - [delete, karpenter.sh, nodeclaims]
     - [patch, karpenter.sh, nodeclaims/status]

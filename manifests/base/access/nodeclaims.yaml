@@ -27,6 +27,10 @@ rules:
   - apiGroups: [dra-scheduler.dev]
     resources: [instancetypes]
     verbs: [get, list, watch]
+  # Which labels of a node bring it a DaemonSet's pod.
+  - apiGroups: [apps]
+    resources: [daemonsets]
+    verbs: [get, list, watch]
   # The life cycle: conditions, the finalizer, and the end of what does not come up.
   - apiGroups: [karpenter.sh]
     resources: [nodeclaims]

@@ -8,12 +8,10 @@ from dra_operator.providers.machine_port import MachineOrder
 from dra_scheduling.basics.features import Features
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL, Expanded, expand
 from dra_scheduling.model.crds.instancetypes import InstanceOffering, InstanceType
-from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import PROVIDER_KEY, NodeClaim
 from dra_scheduling.nodeclaims.conditions import INSTANCE, is_own
 
 FINALIZER = INSTANCE
-PROVIDER_KEY = "dra-scheduler.dev/provider"
-"""The name of a provider: a label of InstanceTypes, and an annotation of the NodeClaims that it has taken."""
 NODE_UIDS_KEY = "dra-scheduler.dev/node-uids"
 """On a NodeClaim that is being deleted: the nodes of its machine that do not have it as their owner."""
 KWOK = "kwok"

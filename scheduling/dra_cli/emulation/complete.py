@@ -81,8 +81,9 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
         reader.take_written(manifest)
     reader.play_operators()
     objects = (*with_budget_statuses(tuple(_with_controllers(reader, settings, idle)), reader.without_status), *idle)
+    now = now or loaded.now or time_after(objects)
     return LoadedManifests(
-        objects=in_order(with_observed_types(objects, settings.features)),
+        objects=in_order(with_observed_types(objects, settings.features, now)),
         files=reader.files,
         ignored=dict(sorted(reader.ignored.items())),
         problems=each_once((*loaded.problems, *reader.problems, *reader.budget.problems())),
@@ -91,7 +92,7 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
         unknown=tuple(reader.unknown),
         stored_anyway=tuple(reader.stored_anyway),
         workloads=tuple(reader.workloads),
-        now=now or loaded.now or time_after(objects),
+        now=now,
         settings=settings,
         replaced=tuple(one for one in replaced if f"{one.api_version} {one.subject.kind}" not in reader.ignored),
     )

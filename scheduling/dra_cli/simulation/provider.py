@@ -15,11 +15,12 @@ from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, Expanded
 from dra_scheduling.inventory.capacity_reservations import machines_in_use
 from dra_scheduling.inventory.daemonset_overhead import takes_devices
+from dra_scheduling.inventory.observed_nodes import expected_in
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.pods import INITIALIZED_LABEL, REGISTERED_LABEL, Node, NodeCondition, Pod
+from dra_scheduling.model.pods import INITIALIZED_LABEL, NODE_POOL_LABEL, REGISTERED_LABEL, Node, NodeCondition, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode
 from dra_scheduling.model.workloads import DaemonSet
@@ -57,7 +58,7 @@ class Provider:
         if (launched := self._launched(claim, there)) is None:
             return ()
         claim, expanded = launched
-        node = _opened(claim, there) if there is not None else _node(claim, expanded)
+        node = _opened(claim, there) if there is not None else self._as_expected(claim, _node(claim, expanded))
         daemons = self._daemons(node) if there is None else ()
         return (self._up(claim, node.name), node, *self._published(expanded, node), *daemons)
 
@@ -76,6 +77,20 @@ class Provider:
             return None
         metadata = replace(claim.metadata, labels={**instance.labels, **claim.metadata.labels})
         return _with_room(replace(claim, metadata=metadata), instance.expanded), instance.expanded
+
+    def _as_expected(self, claim: NodeClaim, node: Node) -> Node:
+        """Return the new node with the room, time slices and labels that others of its type have shown."""
+        inventory = self._cluster.inventory
+        machine = inventory.machine_of_claim(claim)
+        if machine is None or (expanded := inventory.expanded(machine.instance_type)) is None:
+            return node
+        pool = claim.metadata.labels[NODE_POOL_LABEL]
+        expected = expected_in(inventory.instance_types[machine.instance_type], expanded, pool)
+        slices = {name: expected.allocatable[name] for name in machine.unsliced}
+        has = node.status
+        status = replace(has, allocatable=has.allocatable | expected.allocatable, capacity=has.capacity | slices)
+        metadata = replace(node.metadata, labels={**machine.late_labels, **node.metadata.labels})
+        return replace(node, metadata=metadata, status=status)
 
     def _up(self, claim: NodeClaim, node: str) -> NodeClaim:
         conditions = claim.status.conditions

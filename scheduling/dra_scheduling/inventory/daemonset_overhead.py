@@ -1,6 +1,7 @@
 """Which DaemonSets will run on a node that does not exist yet, and what they will take of it."""
 
 from collections.abc import Iterable, Iterator, Mapping
+from itertools import filterfalse
 
 import msgspec
 from msgspec.structs import replace
@@ -39,6 +40,16 @@ class DaemonSetOverhead(msgspec.Struct, frozen=True, kw_only=True):
     def may_run(self, requirements: Requirements) -> bool:
         """Whether some node with these requirements has a pod of it."""
         return any(requirements.conflict(term) is None for term in self.terms)
+
+    def given(self, labels: Mapping[str, str]) -> DaemonSetOverhead:
+        """Return it without the requirements that these labels meet, which a node gets after it has joined."""
+        if not labels:
+            return self
+
+        def is_met(wanted: Requirement) -> bool:
+            return wanted.key in labels and wanted.has(labels[wanted.key])
+
+        return replace(self, terms=tuple(tuple(filterfalse(is_met, term)) for term in self.terms))
 
 
 def overhead_of(daemon: DaemonSet, living: Pod | None) -> DaemonSetOverhead:
@@ -138,12 +149,13 @@ def _age(pod: Pod) -> tuple[str, str]:
 class DaemonSets:
     """DaemonSets by name. What changes something answers whether nodes to come have another overhead now."""
 
-    __slots__ = ("_overheads", "_pods", "by_key")
+    __slots__ = ("_overheads", "_pods", "_selected", "by_key")
 
     def __init__(self) -> None:
         self.by_key: dict[ObjectKey, DaemonSet] = {}
         self._pods = DaemonSetPods()
         self._overheads: dict[ObjectKey, DaemonSetOverhead] = {}
+        self._selected: frozenset[str] | None = None
 
     def apply(self, value: DaemonSet) -> bool:
         """Add a DaemonSet or take over its new state."""
@@ -151,11 +163,13 @@ class DaemonSets:
         if before is not None and before.spec == value.spec:
             return False
         self._overheads[value.key] = overhead_of(value, self._pods.newest(value.key))
+        self._selected = None
         return True
 
     def remove(self, key: ObjectKey) -> bool:
         """Forget a DaemonSet."""
         self._overheads.pop(key, None)
+        self._selected = None
         return self.by_key.pop(key, None) is not None
 
     def apply_pod(self, pod: Pod) -> bool:
@@ -185,10 +199,20 @@ class DaemonSets:
         )
         return replace(pod, spec=spec)
 
-    def running_on(self, requirements: Requirements, taints: Iterable[Taint]) -> tuple[DaemonSetOverhead, ...]:
-        """Return those that may run on a node with these requirements and taints, by name."""
+    @property
+    def selected_labels(self) -> frozenset[str]:
+        """The keys of the labels that any of them asks of its nodes."""
+        if self._selected is None:
+            terms = (term for one in self._overheads.values() for term in one.terms)
+            self._selected = frozenset(one.key for term in terms for one in term if not one.may_be_absent)
+        return self._selected
+
+    def running_on(
+        self, requirements: Requirements, taints: Iterable[Taint], late_labels: Mapping[str, str]
+    ) -> tuple[DaemonSetOverhead, ...]:
+        """Return those that may run on a node with these requirements and taints, once it has the labels; by name."""
         refusing = tuple(taints)
-        overheads = (self._overheads[key] for key in sorted(self._overheads))
+        overheads = (self._overheads[key].given(late_labels) for key in sorted(self._overheads))
         return tuple(one for one in overheads if one.tolerates(refusing) and one.may_run(requirements))
 
     def _update_overheads(self, keys: Iterable[ObjectKey]) -> bool:

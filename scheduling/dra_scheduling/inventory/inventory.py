@@ -12,7 +12,7 @@ from dra_scheduling.basics.mappings import exchange, remove_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.requirements import WELL_KNOWN_LABELS, Requirement, Requirements
 from dra_scheduling.basics.resources import in_base_units
-from dra_scheduling.instancetypes import Expanded, attribute_bindings, expand
+from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, Expanded, attribute_bindings, expand
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead, DaemonSets, requested_by, takes_devices
 from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.inventory.foreign_launches import ForeignLaunches
@@ -21,6 +21,7 @@ from dra_scheduling.inventory.machine_table import MachineTable
 from dra_scheduling.inventory.nodepool_templates import PoolTemplate, template_of
 from dra_scheduling.inventory.nodepool_validation import pool_faults
 from dra_scheduling.inventory.nominations import REQUESTED_DRIVERS, nominees_of, with_nominees
+from dra_scheduling.inventory.observed_nodes import expected_in, is_odd
 from dra_scheduling.inventory.replacements import is_replacement
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.instancetypes import InstanceType
@@ -28,7 +29,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.template_devices import AttributeBindings, DeviceHostType, TemplateDevices
 
@@ -208,7 +209,7 @@ class Inventory:
         found = self._tables.get((template.name, without))
         if found is None:
             node_class = template.pool.spec.template.spec.node_class_ref.name
-            own = (self._machine_of(name, one) for name, one in self._of_class(node_class))
+            own = (self._machine_of(name, one, template) for name, one in self._of_class(node_class))
             machines = (self._less_daemons(_with_labels(one, template), template, without) for one in own)
             usable = (one for one in machines if template.requirements.conflict(one.requirements) is None)
             found = self._tables[template.name, without] = MachineTable(usable)
@@ -243,6 +244,21 @@ class Inventory:
         """All DaemonSets by name."""
         return self._daemons.by_key
 
+    def machine_of_claim(self, claim: NodeClaim) -> Machine | None:
+        """Return the type that a NodeClaim was launched as, None where that or its pool is gone."""
+        template = self.template(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
+        if template is None:
+            return None
+        table = self.table(template)
+        return next(table.members(table.named((claim.metadata.labels.get(INSTANCE_TYPE_LABEL, ""),))), None)
+
+    def is_odd(self, claim: NodeClaim, node: Node) -> bool:
+        """Whether the NodeClaim's node is known to be worse than the next one of its type is expected to be."""
+        if (machine := self.machine_of_claim(claim)) is None:
+            return False
+        name = machine.instance_type
+        return is_odd(self.instance_types[name], self._expanded[name], claim, node, self._daemons.selected_labels)
+
     def overhead(self, daemon: ObjectKey) -> DaemonSetOverhead:
         """Return what pods of a DaemonSet take of nodes to come."""
         return self._daemons.overhead(daemon)
@@ -276,10 +292,7 @@ class Inventory:
     def _apply_type(self, value: InstanceType) -> ClusterEvent:
         before = exchange(self.instance_types, value.name, value)
         if before is not None and before.spec == value.spec:
-            if (before.metadata.labels, before.observed_allocatable) != (
-                value.metadata.labels,
-                value.observed_allocatable,
-            ):
+            if (before.metadata.labels, before.observed) != (value.metadata.labels, value.observed):
                 return self._forget_answers()
             # Whether its devices may be trusted now is in the status.
             return ClusterEvent.NOTHING if before.status == value.status else ClusterEvent.SUPPLY
@@ -346,18 +359,23 @@ class Inventory:
         opened = replace(template.requirements, open_keys=template.requirements.open_keys | keys)
         return replace(template, requirements=opened)
 
-    def _machine_of(self, name: str, expanded: Expanded) -> Machine:
+    def _machine_of(self, name: str, expanded: Expanded, template: PoolTemplate) -> Machine:
         machine = machine_of(name, expanded, self._tainted.of(expanded.candidate))
-        if observed := in_base_units(self.instance_types[name].observed_allocatable.items()):
-            room = {key: min(amount, observed.get(key, amount)) for key, amount in machine.allocatable.items()}
-            return replace(machine, allocatable=room)
-        return machine
+        if not (value := self.instance_types[name]).observed.allocatable and not value.observed.nodes:
+            return machine
+        expected, promised = expected_in(value, expanded, template.name), machine.allocatable
+        room = {**promised, **in_base_units(expected.allocatable.items())}
+        return replace(
+            machine,
+            allocatable=room,
+            late_labels={key: one for key, one in expected.labels.items() if key not in template.requirements.by_key},
+            unsliced={key: amount for key, amount in promised.items() if amount < room[key]},
+        )
 
     def _less_daemons(self, machine: Machine, template: PoolTemplate, without: frozenset[ObjectKey]) -> Machine:
         requirements = template.requirements.narrowed(machine.requirements)
-        daemons = tuple(
-            one for one in self._daemons.running_on(requirements, template.taints) if one.key not in without
-        )
+        running = self._daemons.running_on(requirements, template.taints, machine.late_labels)
+        daemons = tuple(one for one in running if one.key not in without)
         taken = requested_by(daemons)
         left = {name: amount - taken.get(name, 0) for name, amount in machine.allocatable.items()}
         own = machine.allocatable

@@ -171,7 +171,7 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(NodePool, "karpenter.sh/v1", "nodepools", PLANNERS, "optional"),
     _kind(InstanceType, "dra-scheduler.dev/v1alpha1", "instancetypes", PLANNERS, "optional"),
     _kind(NodeClaim, "karpenter.sh/v1", "nodeclaims", PLANNERS, "optional"),
-    _kind(DaemonSet, "apps/v1", "daemonsets", (SCHEDULER,), "optional namespaced"),
+    _kind(DaemonSet, "apps/v1", "daemonsets", (SCHEDULER, NODECLAIMS), "optional namespaced"),
     _kind(PodDisruptionBudget, "policy/v1", "poddisruptionbudgets", (SCHEDULER,), "optional namespaced"),
     _kind(EvictionRecord, "dra-scheduler.dev/v1alpha1", "evictionrecords", (SCHEDULER,), "optional namespaced"),
     _kind(QueueView, "dra-scheduler.dev/v1alpha1", "queueviews", (), "optional namespaced"),

@@ -1,7 +1,8 @@
 """Prevents creating node after node for a pod that the first one did not help.
 
-If an empty node differs from what its InstanceType promised, the next one would, too. If it has a taint that its
-NodePool did not give it, the pod waits for the taint to be removed until the gate's deadline, then gets another node.
+If an empty node differs from what its InstanceType promised, the next one would, too, unless other nodes of the type
+say otherwise. If it has a taint that its NodePool did not give it, the pod waits for the taint to be removed until the
+gate's deadline, then gets another node.
 """
 
 from collections.abc import Callable, Iterator
@@ -48,6 +49,8 @@ def would_repeat_failure(
         promised = as_promised(cluster, claim)
         if promised is None or answer_of(promised, asked, context) is not None:
             continue
+        if _is_odd_and_too_small(cluster, claim, cluster.nodes[node.name], asked, context):
+            continue
         waits_for_others = context.topology.terms or gang_of(cluster, asked.pod)
         if waits_for_others and answer_of(host_of_node(cluster.nodes[node.name]), asked, context) is None:
             # The node takes the pod once other planned pods are bound.
@@ -70,8 +73,18 @@ def may_have_use_for(cluster: Cluster, pod: Pod, claim: NodeClaim, situation: Pe
     alone = PendingChanges(ready=situation.ready, replanning=situation.replanning, wide=situation.wide)
     with cluster.statement():
         context = Hosts(cluster, SearchBudget(), time_of(now), alone).context
+        if _is_odd_and_too_small(cluster, claim, state, asked, context):
+            return False
         answers = (answer_of(host, asked, context) for host in (promised, host_of_node(state)))
         return any(one is None or one.reason == OUT_OF_BUDGET for one in answers)
+
+
+def _is_odd_and_too_small(
+    cluster: Cluster, claim: NodeClaim, state: NodeState, asked: PendingPod, context: PlanContext
+) -> bool:
+    """Whether the node lacks room for the pod that other nodes of its type have, so that the next one may help."""
+    why = answer_of(host_of_node(state), asked, context) if cluster.inventory.is_odd(claim, state.node) else None
+    return why is not None and ClusterEvent.ROOM in why.wake
 
 
 def answer_of(host: PlannedNode, asked: PendingPod, context: PlanContext) -> Refusal | None:

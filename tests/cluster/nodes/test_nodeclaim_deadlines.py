@@ -132,13 +132,14 @@ def test_a_launch_that_outlasts_the_time_of_its_type_backs_its_offering_off_and_
 def test_a_type_keeps_what_its_nodes_really_have_until_it_is_edited(
     machines: Machines, nodeclaims: RunningOperator
 ) -> None:
+    def observed() -> Json:
+        return machines.api.get(TYPES, machines.type).get("status", {}).get("observed", {})
+
     def observed_after(stem: str, wanted: Json, **resources: str) -> str:
         name = machines.claim(stem)
         machines.launch(name)
         machines.node(name, **resources)
-        machines.world.mirror.until(
-            lambda: machines.api.get(TYPES, machines.type).get("status", {}).get("observed") == wanted, f"{wanted}"
-        )
+        machines.world.mirror.until(lambda: wanted.items() <= observed().items(), f"{wanted}")
         return name
 
     machines.instance_type(devices={})

@@ -27,15 +27,17 @@ from dra_scheduling.disruption import ConditionInputs, Drift, deletion_reason_st
 from dra_scheduling.disruption.conditions import EVENT_SECONDS
 from dra_scheduling.disruption.pool_excess import over_limits
 from dra_scheduling.instancetypes import Expanded, expand, namesake_fault, status_of
+from dra_scheduling.inventory.daemonset_overhead import DaemonSets
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.nodeclaims import ChangeType, Step, Wait, is_own
 from dra_scheduling.nodeclaims.conditions import CONSOLIDATABLE, OWN_GROUP
-from dra_scheduling.nodeclaims.observed_room import observed_with
+from dra_scheduling.nodeclaims.observed_room import doubt_times, doubted, observed_with, settles_at
 from dra_scheduling.provisioning.nodepool_limits import SUPPLY
 from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.wire import KubernetesObject, key_of
@@ -89,6 +91,7 @@ class NodeClaimsRole:
         self._index = ClaimIndex(cache, settings.feature_gates)
         self._supply = Cluster(features=settings.feature_gates)
         """For counting against limits."""
+        self._daemons = DaemonSets()
         self._foreign = ForeignClaims(cache, self._index, settings.nodeclaims)
         self._gone: dict[str, tuple[NodeClaim, set[str]]] = {}
         """By uid, each with the types on which its failure has been written."""
@@ -117,6 +120,8 @@ class NodeClaimsRole:
                 self._type_concerned(value)
             case DeviceClass():
                 self._all_pools_concerned()
+            case DaemonSet():
+                self._daemon_changed(value)
             case _:
                 pass
 
@@ -130,6 +135,7 @@ class NodeClaimsRole:
                 if Task(Subject.CLAIM, value.name) not in self._unusable:
                     self._queue.forget(Task(Subject.CLAIM, value.name))
                 self._keep_gone(value)
+                self._witness_gone(value)
                 self._pool_concerned(value)
             case Pod():
                 self._pods_moved(self._pod_events.removed(key_of(value)))
@@ -140,6 +146,8 @@ class NodeClaimsRole:
             case Node():
                 self._pod_events.forget(value.name)
                 self._pool_concerned(value)
+            case DaemonSet():
+                self._daemons.remove(value.key)
             case _:
                 pass
 
@@ -237,8 +245,34 @@ class NodeClaimsRole:
         (instance_type, expanded), nodes = self._index.type_of(claim), self._index.nodes_of(claim)
         if instance_type is None or expanded is None or len(nodes) != 1:
             return
-        if room := observed_with(instance_type, expanded, claim, nodes[0]):
+        if instance_type.observed.nodes and (pause := settles_at(claim) - wall_time()) > 0:
+            self._queue.add_in(Task(Subject.CLAIM, claim.name), pause)
+        selected = self._daemons.selected_labels
+        if room := observed_with(instance_type, expanded, claim, nodes[0], selected=selected, now=timestamp()):
             await self._writer.show_observed(instance_type, room)
+
+    async def _doubt(self, value: InstanceType, expanded: Expanded) -> None:
+        """End what a single node has said against its type, or come back when it is time to."""
+
+        def claim_named(name: str) -> NodeClaim | None:
+            return self._cache.get(NodeClaim, ObjectKey("", name))
+
+        if room := doubted(value, expanded, claim_named, timestamp()):
+            await self._writer.show_observed(value, room)
+            return
+        for _, time in doubt_times(value, expanded, claim_named):
+            self._queue.add_in(Task(Subject.TYPE, value.name), max(time - wall_time(), TYPE_PAUSE))
+
+    def _witness_gone(self, claim: NodeClaim) -> None:
+        instance_type, _ = self._index.type_of(claim)
+        if instance_type is not None and any(one.is_of(claim) for one in instance_type.observed.nodes):
+            self._queue.add(Task(Subject.TYPE, instance_type.name))
+
+    def _daemon_changed(self, daemon: DaemonSet) -> None:
+        """Enqueue every NodeClaim if a label matters for the first time: its node may have had that all along."""
+        before = self._daemons.selected_labels
+        if self._daemons.apply(daemon) and not self._daemons.selected_labels <= before:
+            self._concern(daemon, (claim.name for claim in self._cache.of_kind(NodeClaim)))
 
     def _next_step(self, claim: NodeClaim) -> tuple[Step, InstanceType | None]:
         nodes = self._index.nodes_of(claim)
@@ -303,6 +337,8 @@ class NodeClaimsRole:
         status = status_of(value, result, now=timestamp())
         if status != value.status:
             await self._writer.show_type(value, status)
+        elif isinstance(result, Expanded) and self._mode is not NodeClaimsMode.PLAN:
+            await self._doubt(value, result)
 
     def _forget(self, gone: Iterable[Task]) -> None:
         for task in tuple(gone):

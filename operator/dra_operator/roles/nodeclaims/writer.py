@@ -130,10 +130,10 @@ class StepWriter:
         await patch_as_seen(self._api, value, {"status": status}, "status")
 
     async def show_observed(self, value: InstanceType, room: ObservedRoom) -> None:
-        """Write what the nodes of a type really offer."""
+        """Write how the nodes of a type differ from it."""
         gone: dict[str, str | None] = dict.fromkeys(value.status.observed.allocatable)
         amounts = gone | {name: str(amount) for name, amount in room.allocatable.items()}
-        observed = {"generation": room.generation, "allocatable": amounts}
+        observed = {"generation": room.generation, "allocatable": amounts, "nodes": list(map(write_value, room.nodes))}
         await patch_as_seen(self._api, value, {"status": {"observed": observed}}, "status")
 
     async def show_type(self, value: InstanceType, status: InstanceTypeStatus) -> None:

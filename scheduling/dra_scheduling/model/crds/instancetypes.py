@@ -8,7 +8,7 @@ from msgspec import Meta
 from dra_scheduling.model import slices
 from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.crds.nodeclaims import LabelRequirement
+from dra_scheduling.model.crds.nodeclaims import LabelRequirement, NodeClaim
 from dra_scheduling.model.node_selectors import PromisedTaint
 from kube_cel.quantity import Quantity
 
@@ -128,11 +128,31 @@ class FailedOffering(Value, frozen=True):
         return f"{self.zone} ({self.capacity_type})"
 
 
+class ObservedNode(Value, frozen=True, kw_only=True):
+    """How a node differs from its type. `created` is of its NodeClaim, and `since` when this was noted (RFC 3339).
+
+    `labels` are those that came after it had joined, and that DaemonSets ask for.
+    """
+
+    node_pool: str = ""
+    node_claim: str = ""
+    created: str = ""
+    since: str = ""
+    allocatable: dict[str, Quantity] = {}
+    labels: dict[str, str] = {}
+    is_doubted: bool = False
+
+    def is_of(self, claim: NodeClaim | None) -> bool:
+        """Whether this is that NodeClaim's node. The next NodeClaim for the same pod may have the same name."""
+        return claim is not None and (claim.name, claim.metadata.creation_timestamp) == (self.node_claim, self.created)
+
+
 class ObservedRoom(Value, frozen=True):
-    """The most that nodes have offered of each resource of which one had too little, under one spec of their type."""
+    """The newest nodes of a type under one spec, and the most that they offer where that is less than it promises."""
 
     generation: int = 0
     allocatable: dict[str, Quantity] = {}
+    nodes: tuple[ObservedNode, ...] = ()
 
 
 class InstanceTypeStatus(Value, frozen=True):
@@ -199,10 +219,10 @@ class InstanceType(ClusterScopedObject, frozen=True):
         return next((one.values[0] for one in written if len(one.values) == 1), self.name)
 
     @property
-    def observed_allocatable(self) -> dict[str, Quantity]:
-        """What plans count on in place of capacity less overhead; nothing if the spec has changed since."""
+    def observed(self) -> ObservedRoom:
+        """What its nodes have shown; nothing if the spec has changed since."""
         observed = self.status.observed
-        return observed.allocatable if observed.generation == self.metadata.generation else {}
+        return observed if observed.generation == self.metadata.generation else ObservedRoom()
 
     def shares_class_with(self, other: InstanceType) -> bool:
         """Whether node pools of some node class may use both."""

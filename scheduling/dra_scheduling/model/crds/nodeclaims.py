@@ -10,6 +10,8 @@ from kube_cel.quantity import Quantity
 OPERATORS = ("In", "NotIn", "Exists", "DoesNotExist", "Gt", "Lt", "Gte", "Lte")
 OWN_GROUP = "dra-scheduler.dev"
 """`nodeClassRef.group` of the NodeClaims and NodePools that are ours."""
+PROVIDER_KEY = "dra-scheduler.dev/provider"
+"""The name of a provider: a label of InstanceTypes, and an annotation of the NodeClaims that it has taken."""
 NEVER = "Never"
 DEFAULT_EXPIRY = "720h"
 

@@ -29,6 +29,7 @@ def simulated(nodes, pod, types=TYPES, promised="32Gi"):
     objects = list(manifests(world))
     for claim in (one for one in objects if one["kind"] == "NodeClaim"):
         claim["status"]["allocatable"] = {"memory": promised}
+        claim["metadata"].setdefault("annotations", {})["dra-scheduler.dev/provider"] = "kwok"
     ended = dra("simulate", "-", "-o", "json", text=as_list(objects))
     assert ended.code == 0, ended.err
     return json.loads(ended.out)
