@@ -12,6 +12,7 @@ from urllib.parse import quote
 
 import requests
 from pykube import HTTPClient, KubeConfig
+from urllib3 import Retry
 
 from dra_access.blocking import RouteAdapter
 from dra_access.connection import Credentials, connect
@@ -39,6 +40,19 @@ POLL_SECONDS = 15.0
 CHUNK_BYTES = 1 << 16
 MOST_FAILURES = 30
 """After so many failures in a row a watch is given up."""
+WHEN_BUSY = Retry(
+    total=None,
+    connect=0,
+    read=False,
+    other=0,
+    status=10,
+    status_forcelist=(HTTPStatus.TOO_MANY_REQUESTS,),
+    allowed_methods=None,
+    backoff_factor=0.25,
+    backoff_max=2,
+    raise_on_status=False,
+)
+"""Only a 429 is repeated, for any method, as nothing was applied. The back-off is for one without Retry-After."""
 
 Change = tuple[type[KubernetesObject], ObjectKey, KubernetesObject | None]
 Arrivals = queue.SimpleQueue[Change | Exception]
@@ -88,6 +102,7 @@ class LiveCluster:
         self.server = self._connection.server
         self.namespace = self._connection.namespace
         self._route = RouteAdapter(tls, self._connection.proxy, self._connection.server_name)
+        self._route.max_retries = WHEN_BUSY
         self._client = HTTPClient(KubeConfig.from_url(self.server), http_adapter=self._route)
         # Or ~/.netrc and other rules for proxies would have a say.
         self._client.session.trust_env = False

@@ -24,8 +24,6 @@ from dra_scheduling.wire import KubernetesObject
 
 PROBE_SECONDS = 5.0
 """So often a kind that is refused or not defined is asked for again, and the server whether it is there."""
-BUSY_TRIES = 5
-"""So often a server may say "later" unnoticed, as it does while it fills its caches."""
 REFUSED_LOGIN = InputProblem("cluster", "kubeconfig", "-", "expected a login that the server accepts: Unauthorized")
 
 
@@ -102,9 +100,9 @@ class ReconnectingCluster(LiveCluster):
                 # One broken watch is everyday life: a proxy or a balancer has ended it.
                 is_repeated = listed.kind in self.troubles or time.monotonic() < began + PROBE_SECONDS
                 failures = failures + 1 if is_repeated else 1
+                # The request was repeated already.
                 is_busy = isinstance(error, ListRefusedError) and error.status == HTTPStatus.TOO_MANY_REQUESTS
-                if not is_busy or failures > BUSY_TRIES:
-                    pause = self._failed(listed, error, arrived) if failures > 1 else 0.0
+                pause = self._failed(listed, error, arrived) if is_busy or failures > 1 else 0.0
             except Exception as error:  # noqa: BLE001  raised again by the thread that reads
                 arrived.put(error)
                 return

@@ -2,7 +2,10 @@
 
 import json
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -10,13 +13,18 @@ from dra_apiserver.http_front import HttpFront
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases import Case, cases
 from dra_cases.command import dra
+from dra_cases.waiting_pods import waiting_pod
 from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
+from dra_cli.sources.live_cluster import LiveCluster
+from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
 from dra_controlplane.client import ApiClient
 from dra_controlplane.server import ControlPlane
+from dra_controlplane.waiting import wait_until
 from dra_operator.api_resources import BY_PATH
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.kinds import REGISTRY
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import write
 
 NAMES = ("shared-claim-takes-its-device-once", "pod-follows-its-allocated-claim", "every-node-says-why-not")
@@ -276,3 +284,55 @@ def test_the_real_server_is_dumped_for_the_simulator(
     pending = json.loads(dra("simulate", "-", text=dumped.out).out)["pending"]
     assert f"{namespace}/p" in {entry["pod"] for entry in pending}
     assert json.loads(dra("explain", "pod", "p", "-n", namespace).out)["outcome"] == "pending"
+
+
+@pytest.fixture
+def pauses(monkeypatch: pytest.MonkeyPatch) -> list[float]:
+    """The seconds that the client would have slept between its tries."""
+    slept: list[float] = []
+    monkeypatch.setattr("urllib3.util.retry.time", SimpleNamespace(sleep=slept.append))
+    return slept
+
+
+@pytest.mark.parametrize("command", ["jobs", "doctor"])
+def test_a_busy_server_is_asked_again_when_it_says(server: HttpFront, pauses: list[float], command: str) -> None:
+    usual = dra(command)
+    requests = len(server.asked)
+    server.asked.clear()
+    server.throttling, server.retry_after = 1, "7"
+
+    ended = dra(command)
+
+    assert (ended.code, ended.err) == (usual.code, usual.err)
+    assert pauses == [7] * requests
+
+
+@pytest.mark.parametrize("method", ["GET", "POST"])
+@pytest.mark.parametrize(("refusals", "is_served"), [(10, True), (11, False)])
+@pytest.mark.parametrize("retry_after", ["1", ""])
+def test_a_request_is_repeated_ten_times(server, pauses, method, refusals, is_served, retry_after):
+    server.throttling, server.retry_after = refusals, retry_after
+
+    status, answer = LiveCluster(None).request(method, "/api/v1/pods", {"kind": "Pod"}, dryRun="All")
+
+    assert (status, answer) == ((201, {"kind": "Pod"}) if is_served else (429, {"message": "Too many requests"}))
+    assert len(server.asked) == 11
+    assert 10 <= sum(pauses) <= 20
+
+
+@pytest.mark.usefixtures("pauses")
+def test_a_watch_that_stays_throttled_is_a_trouble_until_it_is_served(server: HttpFront) -> None:
+    live = ReconnectingCluster(None)
+    next(batches := live.follow(Pod))
+    server.throttling = 1000
+    with ThreadPoolExecutor(1) as thread, closing(live):
+        batch = thread.submit(next, batches)
+        try:
+            wait_until(lambda: "Too many requests" in str([*live.troubles.values()]), "the trouble")
+        finally:
+            server.throttling = 0
+            server.put(waiting_pod("later"))
+
+        assert [key.name for _, key, _ in batch.result()] == ["later"]
+        assert not live.troubles
+    batches.close()

@@ -27,11 +27,13 @@ class HttpFront:
 
     `refusals` are statuses by plural, and a kind with 404 is not discovered either. With `only`, the user may read that
     namespace and nothing else. Lists wait while `listing` is not set, and come in pages of `page` objects, or whole.
+    Each request is answered `throttling` times with 429 and a Retry-After of `retry_after` before it is served.
     """
 
     def __init__(self, objects: Iterable[Json] = (), refusals: Mapping[str, int] | None = None, page: int = 0) -> None:
         self.refusals = dict(refusals or {})
         self.is_down = False
+        self.throttling, self.retry_after = 0, "1"
         self.token = "first"  # noqa: S105  of a fake
         self.only = ""
         self.listing = threading.Event()
@@ -41,6 +43,7 @@ class HttpFront:
         self._memory = MemoryServer(collects_at_once=False)
         self._news = threading.Condition()
         self._cuts = 0
+        self._throttled: dict[tuple[str, str, bytes], int] = {}
         for value in objects:
             self.put(value)
         self._http = _Http(("127.0.0.1", 0), _Handler)
@@ -134,12 +137,21 @@ class HttpFront:
             handler.close_connection = True
         elif handler.headers["Authorization"] != f"Bearer {self.token}":
             handler.answer(401, {"message": "Unauthorized"})
+        elif self._throttles((handler.command, handler.path, body)):
+            handler.answer(429, {"message": "Too many requests"}, self.retry_after)
         elif "dryRun=" in handler.path:
             handler.answer(201, orjson.loads(body))
         elif answer := self.answer(handler.path):
             handler.answer(*answer)
         else:
             self._watch(handler, cuts)
+
+    def _throttles(self, request: tuple[str, str, bytes]) -> bool:
+        with self._news:
+            refused = self._throttled.pop(request, 0)
+            if refused < self.throttling:
+                self._throttled[request] = refused + 1
+            return refused < self.throttling
 
     def _watch(self, handler: _Handler, cuts: int) -> None:
         handler.close_connection = True
@@ -177,9 +189,11 @@ class _Handler(BaseHTTPRequestHandler):
 
     do_POST = do_PUT = do_PATCH = do_DELETE = do_GET  # noqa: N815  the names that the server calls
 
-    def answer(self, status: int, body: Json) -> None:
+    def answer(self, status: int, body: Json, retry_after: str = "") -> None:
         content = orjson.dumps(body)
         self.send_response(status)
+        if retry_after:
+            self.send_header("Retry-After", retry_after)
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(content)))
         self.end_headers()
