@@ -6,10 +6,10 @@ may be older than what it has.
 
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator, Callable
-from typing import Any
 from urllib.parse import quote
 
-from dra_kube.api import Api, Json
+from dra_kube.api import JSON, Api, Json
+from dra_kube.errors import MissingError
 from dra_kube.resources import Kind, Resource
 from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import NODES
@@ -36,8 +36,8 @@ class Freshness:
         self._api = api
         self._cache = cache
         self._slots = asyncio.Semaphore(AT_ONCE)
-        self._lists: dict[str, asyncio.Task[list[Any]]] = {}
-        self._under_way: dict[str, asyncio.Task[list[Any]]] = {}
+        self._lists: dict[tuple[str, str], asyncio.Task[list[Json]]] = {}
+        self._under_way: dict[tuple[str, str], asyncio.Task[list[Json]]] = {}
 
     async def has(self, resource: Resource, name: str) -> bool:
         """Whether the cache knows the object without namespace as it is now; one that is not there need not be."""
@@ -48,8 +48,8 @@ class Freshness:
         self, resource: Resource, selector: str = "", *, includes: Callable[[Json], bool] = lambda _: True
     ) -> bool:
         """Whether the cache knows all objects of a kind as they are now, or those of a field selector."""
-        path = f"{resource.path}?fieldSelector={quote(selector)}" if selector else resource.path
-        return all(self._is_seen(resource.kind, item) for item in await self._list(path) if includes(item))
+        unseen = await self._unseen(resource, selector)
+        return all(self._is_seen(resource.kind, item) for item in unseen if includes(item))
 
     async def has_node_of(self, claim: NodeClaim) -> bool:
         """Whether the cache knows the node of the NodeClaim's machine as it is now, if there is one."""
@@ -62,23 +62,30 @@ class Freshness:
             NODES, includes=lambda node: (node.get("spec") or {}).get("providerID") == provider_id
         )
 
-    async def _list(self, path: str) -> list[Any]:
-        if path not in self._lists:
-            self._lists[path] = asyncio.ensure_future(self._send(path))
-        return await asyncio.shield(self._lists[path])
+    async def _unseen(self, resource: Resource, selector: str) -> list[Json]:
+        """Return the objects that the cache did not know when their page came. All of them may take hundreds of MiB."""
+        key = resource.path, selector
+        if key not in self._lists:
+            self._lists[key] = asyncio.ensure_future(self._send(resource, selector))
+        return await asyncio.shield(self._lists[key])
 
-    async def _send(self, path: str) -> list[Any]:
+    async def _send(self, resource: Resource, selector: str) -> list[Json]:
+        key, unseen = (resource.path, selector), list[Json]()
         # A thousand NodeClaims may have the same question, about a thousand nodes.
-        if path in self._under_way:
-            await asyncio.wait((self._under_way[path],))
+        if key in self._under_way:
+            await asyncio.wait((self._under_way[key],))
         async with self._slots:
             # From now on the answer may be older than the question.
-            self._under_way[path] = self._lists.pop(path)
+            self._under_way[key] = self._lists.pop(key)
             try:
+                async for page in list_pages(self._api, resource.path, JSON, selector):
+                    unseen += (item for item in page.get("items") or () if not self._is_seen(resource.kind, item))
+            except MissingError:
                 # The cluster may not have the kind.
-                return (await get_or_none(self._api, path) or {}).get("items") or []
+                return []
             finally:
-                del self._under_way[path]
+                del self._under_way[key]
+        return unseen
 
     def _is_seen(self, kind: Kind, raw: Json) -> bool:
         metadata = raw["metadata"]

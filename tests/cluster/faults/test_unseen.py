@@ -21,7 +21,7 @@ HASTY = {"gate_timeout_seconds": "1"}
 def unseen(proxy: Proxy, kind: str, question: str = "$") -> Iterator[None]:
     """What happens in the block to a kind is not seen before somebody has asked the server for it."""
     with proxy.silenced(f"/{kind}"):
-        asked = proxy.disturb(Match(method="GET", path=rf"/{kind}{question}"), passing())
+        asked = proxy.disturb(Match(method="GET", path=rf"/{kind}\?limit=\d+{question}"), passing())
         yield
         asked.wait(seconds=60)
 
@@ -58,7 +58,7 @@ def test_a_node_whose_slices_are_seen_late_is_not_given_up(
     machines: Machines, proxy: Proxy, hasty: RunningOperator
 ) -> None:
     machines.instance_type()
-    with unseen(proxy, "resourceslices", r"\?fieldSelector"):
+    with unseen(proxy, "resourceslices", "&fieldSelector"):
         machines.world.publish(machines.world.named("n"), manifests.numbered(2))
         name = machines.up("n", machines.world.driver)
 
@@ -71,7 +71,7 @@ def test_a_pod_that_is_seen_late_leaves_before_its_machine(machines: Machines, p
     name = machines.up("n")
     machines.until(name, "Ready", "True")
     pod = manifests.pod("worker", nodeName=name, schedulerName="somebody")
-    with unseen(proxy, "pods", r"\?fieldSelector"):
+    with unseen(proxy, "pods", "&fieldSelector"):
         machines.world.create(pod)
         machines.api.delete(NODE_CLAIMS, name)
 

@@ -298,7 +298,7 @@ async def test_a_machine_stays_whose_node_has_not_been_seen(world, cloud):
         with world.behind("Node"):
             world.server.put(NODE, node_of("n", "paper://n"))
             world.server.delete(CLAIM)
-            await world.until(lambda: ("get", NODES) in world.server.asked())
+            await world.until(lambda: ("get", f"{NODES}?limit=500") in world.server.asked())
 
     assert cloud.calls == ["create"]
 

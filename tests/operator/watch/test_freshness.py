@@ -71,6 +71,19 @@ async def test_only_what_is_asked_for_need_be_seen() -> None:
     assert await freshness_of(server).has_all(NODES, includes=lambda one: one["metadata"]["name"] == "n")
 
 
+@pytest.mark.parametrize("known", ["abc", "bc", "ab"])
+async def test_a_list_comes_in_pages_that_all_count(known: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("dra_operator.watch.freshness.PAGE", 2)
+    server = Slow()
+    server.is_open.set()
+    for name in "abc":
+        server.put(f"{NODES.path}/{name}", a_node(name=name))
+    freshness = freshness_of(server, *(a_node(name=name, version=2 * NOW) for name in f"{known}n"))
+
+    assert await freshness.has_all(NODES) is (known == "abc")
+    assert server.asked == 2
+
+
 class Slow(MemoryApi):
     """Answers when it is told to."""
 

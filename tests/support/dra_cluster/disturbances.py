@@ -60,8 +60,8 @@ class Disturbances(ABC):
 
     @contextmanager
     def silenced(self, path: str) -> Iterator[None]:
-        """Nobody hears of a kind for as long as the block lasts, by a watch or a list; then all watches begin anew."""
-        with self.disturbed(Match(method="GET", path=rf"{path}\?(limit|.*watch=)"), reset()):
+        """No watch of a kind hears anything during the block, or finds out that it is behind; then all begin anew."""
+        with self.disturbed(Match(method="GET", path=rf"{path}\?(limit=1\b|.*watch=)"), reset()):
             self.freeze_watches(path)
             try:
                 yield

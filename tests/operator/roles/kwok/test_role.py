@@ -23,7 +23,8 @@ from dra_operator.roles.kwok.fake_cloud import FakeProvider
 CLAIM = f"{NODE_CLAIMS}/n"
 NODE = f"{NODES}/n"
 POD = f"{PODS}/p"
-PODS_OF_NODE = "/api/v1/pods?fieldSelector=spec.nodeName%3Dn"
+PODS_OF_NODE = "/api/v1/pods?limit=500&fieldSelector=spec.nodeName%3Dn"
+ALL_TYPES = f"{TYPES}?limit=500"
 UNPUBLISHED = "kwok.dra-scheduler.dev/unpublished"
 
 
@@ -462,7 +463,7 @@ async def test_no_node_claim_is_refused_for_a_type_that_has_not_been_seen(types:
         with machines.behind("InstanceType"):
             machines.instance_type(count=130)
             machines.claim()
-            await machines.until(lambda: ("get", TYPES) in machines.server.asked())
+            await machines.until(lambda: ("get", ALL_TYPES) in machines.server.asked())
         await machines.until(lambda: is_up(machines))
 
     assert machines.notices.told == []
@@ -472,7 +473,7 @@ async def test_no_node_claim_is_refused_for_a_type_that_has_not_been_seen(types:
 async def test_a_type_that_comes_while_the_server_is_asked_is_taken() -> None:
     machines = Machines()
     async with machines.role():
-        machines.server.before = on_first_question(TYPES, lambda: machines.instance_type(count=130))
+        machines.server.before = on_first_question(ALL_TYPES, lambda: machines.instance_type(count=130))
         machines.claim()
         await machines.until(lambda: is_up(machines))
 
