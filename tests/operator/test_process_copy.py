@@ -4,6 +4,7 @@ import os
 import queue
 import signal
 import threading
+import warnings
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -27,6 +28,13 @@ def test_it_works_on_a_snapshot_and_changes_nothing_here() -> None:
     seen.append(3)
 
     assert (results.get(), seen) == ([1, 2], [1, 3])
+
+
+def test_it_forks_beside_other_threads_without_a_warning() -> None:
+    with warnings.catch_warnings(record=True, action="always") as caught:
+        assert started(lambda: 1)[1].get() == 1
+
+    assert caught == []
 
 
 def test_an_error_a_kill_and_the_deadline_end_without_a_result() -> None:
