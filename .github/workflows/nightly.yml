@@ -14,7 +14,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/setup
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/dra-scheduler
           key: verify-${{ hashFiles('tests/**/go.sum', 'tests/**/*.go') }}
@@ -26,7 +26,7 @@ jobs:
           fuzz soak neighbours guests models services day-two chores"
         # A job has six hours, and the logs are still to be saved.
         timeout-minutes: 340
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: verify

@@ -27,8 +27,8 @@ jobs:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/setup
       # The image is also built for arm64.
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
+      - uses: docker/setup-qemu-action@v4
+      - uses: docker/setup-buildx-action@v4
       - run: make publish
         env:
           REGISTRY: ${{ vars.REGISTRY }}

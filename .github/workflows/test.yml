@@ -23,7 +23,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/setup
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/dra-scheduler
           key: ${{ matrix.target }}-${{ hashFiles('tests/**/go.sum', 'tests/**/*.go') }}

@@ -6,6 +6,6 @@ runs:
     - uses: actions/setup-python@v6
       with:
         python-version-file: .python-version
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
