@@ -56,6 +56,7 @@ ALPHA = frozenset(
 )
 ON_SINCE: Mapping[str, ServerVersion] = {LIST_ATTRIBUTES: (1, 38), OPTIONAL_NODE_OPERATIONS: (1, 38)}
 """Later defaults. They must not join `ON_BY_DEFAULT`, which recordings leave out."""
+EMPTY_SPREAD_COUNTS_SINCE = (1, 38)
 SWITCHABLE = (ON_BY_DEFAULT | ALPHA | {WORKLOAD_CLAIMS}) - {FRACTIONAL_RANGE}
 """Amounts are exact whatever Kubernetes does, so there is nothing to switch about fractional ranges."""
 KNOWN = SWITCHABLE | {FRACTIONAL_RANGE}
@@ -72,6 +73,8 @@ class Features(msgspec.Struct, frozen=True, omit_defaults=True):
     """The later defaults that were switched off by name."""
     may_lack_extended_resources: bool = False
     """Whether the server has `EXTENDED_RESOURCE` off by default. Only advice depends on it."""
+    empty_spread_counts: bool = False
+    """Whether a spread with the selector `{}` counts all pods of the namespace, and not none. It has no gate."""
 
     @classmethod
     def of(cls, switches: Mapping[str, bool]) -> Features:
@@ -100,7 +103,8 @@ class Features(msgspec.Struct, frozen=True, omit_defaults=True):
         later = {name for name, since in ON_SINCE.items() if version is not None and version >= since}
         added = later.difference(self.gates, self.kept_off)
         is_old = version is not None and version < EXTENDED_RESOURCE_SINCE
-        return Features(self.gates | added, self.kept_off, is_old) if added or is_old else self
+        counts = version is not None and version >= EMPTY_SPREAD_COUNTS_SINCE
+        return Features(self.gates | added, self.kept_off, is_old, counts) if added or is_old or counts else self
 
     def has(self, gate: str) -> bool:
         """Whether the gate is on."""

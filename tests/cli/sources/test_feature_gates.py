@@ -8,6 +8,7 @@ import pytest
 
 from dra_apiserver.http_front import HttpFront
 from dra_apiserver.server import VERSION
+from dra_builders.gpu_worlds import gpu_manifests
 from dra_cases import cases
 from dra_cases.command import dra
 from dra_cli.commands.doctor.diagnoses import Health
@@ -93,6 +94,18 @@ def test_defaults_follow_the_version_into_dumps_and_recordings(tmp_path, monkeyp
     settings = complete(load_text("dump", dump), settings=settings).settings
     recorded = read_header(header_line(settings, Scheduler(settings).state)).settings
     assert recorded.features.has("DRAOptionalNodeOperations") == is_on
+
+
+@pytest.mark.parametrize("is_soft", [False, True])
+@pytest.mark.parametrize(("version", "nodes"), [("v1.37", "aaaa"), ("v1.38", "aabb")])
+def test_a_spread_with_the_empty_selector_follows_the_version(version: str, nodes: str, *, is_soft: bool) -> None:
+    pods = {"web": {"count": 4, "spread": [{"by": "zone", "of": {}, "soft": is_soft}]}}
+    world = {"nodes": {name: {"labels": {"zone": name}, "cpu": 64} for name in "ab"}, "pods": pods, "pools": {}}
+    dump = {"apiVersion": "v1", "kind": "List", "metadata": {"annotations": {SERVER_VERSION: version}}}
+
+    found = json.loads(dra("simulate", "-", text=json.dumps(dump | {"items": list(gpu_manifests(world))})).out)
+
+    assert "".join(sorted(one["spec"]["selectedNode"] for one in found["bindRequests"])) == nodes
 
 
 @pytest.mark.parametrize("version", ["newest", "1.40", "null"])

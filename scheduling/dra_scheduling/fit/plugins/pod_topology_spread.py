@@ -73,7 +73,7 @@ class SpreadDomains(Domains):
         self._message = f"{MISMATCH}: maxSkew {term.max_skew} by {term.key} for {term.selector}"
         message = f"{MISMATCH} (missing required label): {term.key}"
         missing = Refusal(reason="TopologyLabelMissing", message=message, wake=MAY_OPEN)
-        super().__init__(topology, term.key, CountQuery(SelectedPods.of_spread(term), self.partition), missing)
+        super().__init__(topology, term.key, CountQuery(_counted(term, wanted), self.partition), missing)
 
     def preference(self, value: str) -> int:
         """Return the number of matching pods, so that the emptiest domain comes first."""
@@ -139,7 +139,7 @@ class SpreadScore(DomainScore):
         required = () if self.is_default and topology.args.default_constraints is None else soft
         self._required = [Partition(term.key) for term in required]
         self._queries = [
-            (term, CountQuery(SelectedPods.of_spread(term), _soft_partition(term, required, wanted))) for term in soft
+            (term, CountQuery(_counted(term, wanted), _soft_partition(term, required, wanted))) for term in soft
         ]
 
     def groups(self, feasible: NodeMask) -> Mapping[int, NodeMask]:
@@ -170,6 +170,10 @@ class SpreadScore(DomainScore):
         own = None if self._left_out is None else self._topology.counts(replace(query, pods=self._left_out))
         levels = (*(counts.levels() if own is None else counts.levels_without(own)).items(), (0, scored))
         return [(count * weight + (term.max_skew - 1), nodes & labelled) for count, nodes in levels]
+
+
+def _counted(term: SpreadTerm, wanted: Wanted) -> SelectedPods:
+    return SelectedPods.of_spread(term, empty_counts=wanted.features.empty_spread_counts)
 
 
 def _partition(term: SpreadTerm, required: Sequence[SpreadTerm], wanted: Wanted) -> Partition:
