@@ -100,6 +100,11 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
         return any(one.get("type") in ENDED and one.get("status") == "True" for one in listed)
 
     @property
+    def is_suspended(self) -> bool:
+        """Whether it makes no pods until it is resumed."""
+        return not self.is_finished and all(one.is_suspended for one in self.templates)
+
+    @property
     def most_pods(self) -> int:
         """How many pods there can be now. A Job that a cluster runs has its active ones, and those after a back-off."""
         status, spec = mapping_of(self.raw.get("status")), mapping_of(self.raw.get("spec"))

@@ -35,6 +35,11 @@ class WorkloadPodTemplate(msgspec.Struct, frozen=True, kw_only=True):
     raw: Mapping[str, object]
     holders: tuple[Mapping[str, object], ...] = ()
 
+    @property
+    def is_suspended(self) -> bool:
+        """Whether it is to have no pods for now, because something that holds it is suspended."""
+        return any(map(_is_suspended, self.holders))
+
 
 def pod_templates(raw: Mapping[str, object]) -> tuple[WorkloadPodTemplate, ...]:
     """Return the pod templates of an object of any kind; none for what is no workload.

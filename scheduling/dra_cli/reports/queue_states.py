@@ -12,6 +12,7 @@ from dra_scheduling.basics.mappings import grouped, plus
 from dra_scheduling.charges.capacity import ResourceView
 from dra_scheduling.charges.unlisted_classes import by_resource, unlisted_classes, unlisted_in
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.nodes.launchable_room import LaunchableRoom
 from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.crds.queue_views import ViewedQueue
 from dra_scheduling.model.crds.queues import Queue
@@ -157,7 +158,7 @@ def _unlisted_by_view(_: Snapshot) -> dict[ResourceView, frozenset[str]]:
 def _figures(cluster: Cluster, names: Collection[str], unlisted: Mapping[str, Collection[str]]) -> list[QueueFigures]:
     if not names:
         return []
-    table, gaps = cluster.shares.current(), cluster.charges.model_gaps()
+    table, gaps = cluster.shares.current(), LaunchableRoom(cluster).model_gaps()
     found = [figures_of(table, name, cluster.classes.classes, unlisted, gaps) for name in names]
     return [_of_guests(cluster, one) if one.name == GUEST_QUEUE else one for one in found]
 

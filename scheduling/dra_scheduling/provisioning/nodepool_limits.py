@@ -73,6 +73,12 @@ class Limits:
             if all(self._amount(machine, name) <= most for name, most in left.items())
         )
 
+    def in_the_way(self, template: PoolTemplate, table: MachineTable, machine: Machine) -> dict[str, int]:
+        """Return the limits that leave no room for the machine, each with the lowest that would, in base units."""
+        left = self.left_of(template, table)
+        lacking = {name: self._amount(machine, name) - most for name, most in sorted(left.items())}
+        return {name: template.limits[name] + amount for name, amount in lacking.items() if amount > 0}
+
     def opened(self, template: PoolTemplate, host: PlannedNode, journal: Journal) -> None:
         """Count a NodeClaim that was decided; the journal gets the inverse."""
         if template.limits:

@@ -5,6 +5,7 @@ from textwrap import dedent
 import pytest
 
 from dra_cases.call_counts import calls_to
+from dra_cases.command import dra
 from dra_cli.emulation.complete import complete
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.emulation.workload_pods import Workload
@@ -95,6 +96,18 @@ def workload(kind: str, spec: str, metadata: str = "", rest: str = "") -> str:
 )
 def test_a_workload_has_the_pods_that_its_controller_would_create(kind: str, spec: str, expected: list[str]) -> None:
     assert names(workload(kind, spec)) == expected
+
+
+@pytest.mark.parametrize("suspend", ["true", "false"])
+def test_commands_say_that_a_workload_has_no_pods_because_it_is_suspended(suspend: str) -> None:
+    spec = f"runPolicy: {{suspend: {suspend}}}, pytorchReplicaSpecs: {{Worker: {{replicas: 2, TEMPLATE}}}}"
+    text = workload("kubeflow.org/v1.PyTorchJob", spec)
+
+    simulated = dra("simulate", "-", "-o", "table", text=text).out
+    explained = dra("explain", "pytorchjob", "w", "-f", "-", "-o", "table", text=text)
+
+    note = "Ignored 1 suspended workload, without pods until resumed: PyTorchJob default/w"
+    assert (note in simulated) == ("because it is suspended" in explained.out + explained.err) == (suspend == "true")
 
 
 def test_pods_of_a_workload_carry_its_labels_and_its_ownership() -> None:

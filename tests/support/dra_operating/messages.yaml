@@ -461,7 +461,7 @@ conditions:
       AmountVerySmall: "True: the unit may be mistaken, since `cpu` is in millicores and `memory` in MB. False while the earlier amount still applies."
       ChildrenAboveParent, DefaultQuotaUnlimited: "True: some quotas cannot be guaranteed. The second occurs only with `DRA_QUOTA_REMAINDER=false`."
       DeviceClassNotFound, DeviceClassNotCharged: "True: some devices are [not counted](queue-rules.md#other-devices)."
-      ModelNotFound: "True: no ready node has a device of a [model](../use/models.md) that it defines. False while the earlier definition still applies."
+      ModelNotFound: "True: no ready node has a device of a [model](../use/models.md) that it defines, and no NodePool can launch one. False while the earlier definition still applies."
       QuotaBelowModels: "True: its `gpu` quota is below the sum of its models' quotas, and bounds only the pods that need quota."
       NoQuotaOfModels: "True: other queues have [quotas by model](../use/models.md), and this one only of `gpu`."
       DevicePluginNotCharged: "True: the `selectors` of a model cannot see the GPUs of a device plugin."

@@ -209,7 +209,9 @@ def _pods_text(cluster: Cluster, pods: Sequence[Pod]) -> str:
 
 
 def _why_no_pods(snapshot: Snapshot, subject: ManifestSubject) -> str:
-    if any(job.spec.suspend for job in snapshot.of(BatchJob) if subject_of(job) == subject):
+    jobs = (subject_of(job) for job in snapshot.of(BatchJob) if job.spec.suspend)
+    others = (ManifestSubject(one.kind, one.key) for one in snapshot.workloads if one.is_suspended)
+    if subject in {*jobs, *others}:
         return ", because it is suspended"
     return ". Its status and events say why its controller creates none (kubectl describe)"
 

@@ -27,6 +27,7 @@ from dra_cli.reports.explain.hold_rows import why_it_is_held
 from dra_cli.reports.explain.job_rows import has_victims, promise_text, victims_after
 from dra_cli.reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial, TrialChange
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, node_groups
+from dra_cli.reports.explain.node_source import Who, no_new_node
 from dra_cli.reports.explain.other_schedulers import contesting_scheduler
 from dra_cli.reports.explain.own_changes import RemedyKind, flavor_cause, near_queue, own_nodes_step, with_new_claims
 from dra_cli.reports.explain.plain_causes import (
@@ -111,6 +112,7 @@ MISTAKES = frozenset(
 )
 """The reasons that hold on every node until somebody changes an object."""
 NO_REMEDY = "no single change that was tried lets it start"
+NODE_ON_OFFER = "; a NodePool offers a node that would take the pod"
 RIVALS = "other waiting jobs may come first"
 NEXT_ATTEMPT = "at the scheduler's next attempt"
 WAIT = "wait: "
@@ -317,11 +319,34 @@ def wait_summary(
             leads = list({one.key: one for one in alone}.values()) if pod in alone[:1] else [pod]
             terms = kept, eviction, seconds_of(now)
             trial = JobTrial(cluster, leads, effort, partial(has_victims, *terms), partial(victims_after, *terms))
-            summary = _or_waiting(_tried(trial, found, _groups(kept, found), eviction), found.line)
+            summary = _with_supply(_tried(trial, found, _groups(kept, found), eviction), trial, found, now)
+            summary = _or_waiting(summary, found.line)
             rollout = cluster.jobs.rollouts.of(pod)
             if rollout and rollout.is_under_way and (cause := StalledRollout(rollout).cause) not in summary.cause:
                 summary = replace(summary, cause=f"{summary.cause}; {cause}")
     return _named(cluster, pod, summary)
+
+
+def _with_supply(summary: WaitSummary, trial: JobTrial, found: Explanation, now: str) -> WaitSummary:
+    """Return the summary with the reason why no node can be launched, unless Karpenter may still bring one."""
+    cluster, is_karpenters = trial.cluster, found.source is not None and found.source.who is Who.KARPENTER
+    if (
+        found.supply is None
+        or is_karpenters
+        or not cluster.inventory.pools
+        or summary.start in {ONCE_FREE, NEXT_ATTEMPT}
+    ):
+        return summary
+    job = cluster.jobs.job_of(found.pod)
+    is_planned = job.is_gang and not trial.is_spent and not awaits_node_for_victims(cluster, job)
+    gang = [one for one in trial.pods if not is_stand_in(one)] if is_planned else []
+    if (lack := no_new_node(cluster, found.supply, gang, now)) is None:
+        return summary
+    start = summary.start.removesuffix(NODE_ON_OFFER)
+    summary = replace(summary, cause=f"{summary.cause}. No new node: {lack.why}", start=start)
+    if lack.step and not (summary.first_step or summary.remedies or (found.job and found.job.victims)):
+        return replace(summary, first_step=lack.step, no_remedy="")
+    return summary
 
 
 def _or_waiting(summary: WaitSummary, line: PositionRow | None) -> WaitSummary:
@@ -580,7 +605,7 @@ def _start_of(found: Explanation, eviction: EvictionSettings, never: Callable[[]
     if found.job and (end := found.job.reclaims_at):
         return f"when room comes free, or else by reclaim at {end}: its victims would lose far more work than it gains"
     if found.supply and not found.supply.refusals:
-        return f"{start}; a NodePool offers a node that would take the pod"
+        return start + NODE_ON_OFFER
     # A new node, or one that is being set up, may be all that is missing.
     may_come = found.source or (found.supply and any(one.is_only_held_back for one in found.supply.groups))
     is_expected = found.line and found.line.expected_start

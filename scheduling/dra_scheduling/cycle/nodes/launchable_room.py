@@ -1,4 +1,4 @@
-"""What NodePools can still launch, as room for drivers and their executors."""
+"""What NodePools can still launch, as room for drivers and their executors, and as devices of a model."""
 
 from collections.abc import Hashable, Iterator
 
@@ -11,13 +11,18 @@ from dra_scheduling.fit.plugins.taint_toleration import untolerated
 from dra_scheduling.fit.rules import NODE_RULES, BarePod, demands, prepare
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import Machine, PoolTemplate
+from dra_scheduling.inventory.nodepool_templates import template_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimSpec
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, NodeStatus, Pod
+from dra_scheduling.provisioning.nodeclaim_builder import is_custom_label
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.placeholder_daemons import daemons_evicted_by
 from dra_scheduling.provisioning.pod_requirements import variants
-from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
+from dra_scheduling.provisioning.who_provisions import karpenter_pools
+from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts, DeviceResource
+from dra_scheduling.queues.models import ModelGap
 from dra_scheduling.state.node_state import NodeState
 
 _UNLIMITED_NODES = 1_000_000
@@ -28,6 +33,26 @@ class LaunchableRoom:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster, self._inventory = cluster, cluster.inventory
+        self._models: dict[DeviceResource, bool] = {}
+        self._models_revision = (-1, -1)
+
+    def model_gaps(self) -> dict[str, ModelGap]:
+        """Return the models that may miss devices. One that a NodePool can launch is not absent, even at its limits."""
+        models = self._cluster.queues.models.by_name
+        gaps = self._cluster.charges.model_gaps().items()
+        return {name: gap for name, gap in gaps if gap is not ModelGap.ABSENT or not self._can_launch(models[name])}
+
+    def _can_launch(self, model: DeviceResource) -> bool:
+        if (revision := (self._inventory.revision, self._cluster.classes.revision)) != self._models_revision:
+            self._models, self._models_revision = {}, revision
+        if model not in self._models:
+            measure = DeviceMeasure((self._cluster.charges.gpu, model))
+            types = (
+                (one, pool) for pool in self._inventory.templates() for one in self._inventory.table(pool).machines
+            )
+            is_ours = any(one.has_devices and self._size_of(one, pool, measure).get(model.name) for one, pool in types)
+            self._models[model] = is_ours or any(_may_label(pool, model) for pool in karpenter_pools(self._cluster))
+        return self._models[model]
 
     def revision(self) -> Hashable:
         """Return a value that changes with the pools, their types and the number of NodeClaims."""
@@ -80,3 +105,12 @@ class LaunchableRoom:
         capacity = Capacity(measure, {node.name: NodeState(node, {})}, pools, self._cluster.classes)
         capacity.refresh()
         return capacity.total | measure.of_allocatable(machine.allocatable.items(), measure.models_on(labels))
+
+
+def _may_label(pool: NodePool, model: DeviceResource) -> bool:
+    """Whether Karpenter may launch a node of the pool with the model's labels. Its types are not known here."""
+    known, group = template_of(pool).requirements, pool.spec.template.spec.node_class_ref.group
+    return bool(model.node_selector) and all(
+        known.by_key[key].has(value) if key in known.by_key else not is_custom_label(key, group)
+        for key, value in model.node_selector
+    )

@@ -23,6 +23,17 @@ def limited(model="big", told="labels", **more):
     return [*gpu_classes(), *gpu_manifests(model_world(case, "name", told))]
 
 
+def launchable(told="labels", pool=None, **instance_type):
+    """Only nodes of the model small are up, and a NodePool has one type."""
+    types = {"t": instance_type} if instance_type else {}
+    return limited(told=told, gpus={"small": 4}, pools={"default": pool or {}}, types=types)
+
+
+def of_karpenter(labels):
+    reference = {"group": "karpenter.k8s.aws", "kind": "EC2NodeClass", "name": "default"}
+    return launchable(pool={"labels": labels, "spec": {"template": {"spec": {"nodeClassRef": reference}}}})
+
+
 def limited_by_class():
     objects = limited()
     (queue,) = (one for one in objects if one["kind"] == "Queue")
@@ -52,6 +63,24 @@ async def test_doctor_warns_of_a_limit_that_misses_devices(objects, warnings):
     found = await check_devices(cluster, Installation(deployments=(), local=Settings(), is_expected=True))
 
     assert [one.message.split(": ")[2] for one in found if one.message.startswith("Queue a")] == warnings
+
+
+@pytest.mark.parametrize("words", [("check", "-"), ("queues", "-f", "-")], ids=["check", "queues"])
+@pytest.mark.parametrize(
+    ("objects", "is_absent"),
+    [
+        (launchable(needs={"model": ["big"]}, has={GPU_NAME: 1}), False),
+        (launchable(pool={"labels": {"model": "big"}, "limits": {"cpu": 0}}, devices={"a": 1}), False),
+        (launchable("cel", devices=[{"driver": "a", "count": 1, "is": {"model": "big"}}]), False),
+        (of_karpenter({"model": "big"}), False),
+        (launchable("cel", devices=[{"driver": "a", "count": 1, "is": {"model": "small"}}]), True),
+        (launchable(needs={"model": ["big"]}), True),
+        (of_karpenter({}), True),
+    ],
+    ids=["type", "pool", "attribute", "karpenter", "other attribute", "no GPU", "karpenter without the label"],
+)
+def test_a_model_that_a_nodepool_can_launch_is_not_missing(objects, is_absent, words):
+    assert ("no ready node has a device of big" in dra(*words, text=as_list(objects)).out) == is_absent
 
 
 def test_the_table_of_queues_has_a_limit_of_0():

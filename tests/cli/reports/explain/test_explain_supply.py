@@ -199,3 +199,59 @@ def test_a_claim_that_its_last_user_leaves_needs_a_device_of_the_new_node() -> N
 
     (group,) = found["supply"]["instanceTypes"]
     assert [(one["claim"], one["wanted"], one["available"]) for one in group["requests"]] == [("common", 1, 1)]
+
+
+def short_answer(world: Json, pod: str = "p") -> str:
+    items = [*standard_classes(), *manifests({"pools": {"default": {}}, **world})]
+    return " ".join(dra("explain", "pod", pod, "-f", "-", "-o", "table", text=as_list(items)).out.split())
+
+
+OF_MODEL: Json = {"p": {"wants": [{"name": "r", "where": ['device.attributes["a"].model == "h100"']}]}}
+AT_LIMIT: Json = {"default": {"limits": {"cpu": 12, "memory": "1Ti"}}}
+
+
+@pytest.mark.parametrize("nodes", [{}, {"system": {"cpu": 2}}])
+@pytest.mark.parametrize(
+    ("world", "why", "step"),
+    [
+        (
+            {"types": {"t": {}}, "pods": WANTS},
+            "InstanceType t of NodePool default has no spec.devices",
+            "describe the devices of InstanceType t",
+        ),
+        (
+            {"types": {"plain": {}, "t": {"devices": {"a": 1}, "price": 2}}, "pods": OF_MODEL},
+            "no device of InstanceType t of NodePool default has the attribute a/model",
+            "if its devices have the attribute a/model",
+        ),
+        (
+            {"types": {"t": {"devices": [{"driver": "a", "count": 1, "is": {"model": "t4"}}]}}, "pods": OF_MODEL},
+            'InstanceType t of NodePool default: claim "gpu"',
+            "",
+        ),
+        (
+            {"pools": AT_LIMIT, "types": {"s": {"cpu": 2}, "t": {"cpu": 16}}, "pods": {"p": {"cpu": 4}}},
+            "the limits of NodePool default (cpu: 12) leave no room for InstanceType t",
+            "raise the limits of NodePool default to at least cpu: 16",
+        ),
+        ({"types": {}, "pods": WANTS}, "NodePool default: it has no instance types", ""),
+    ],
+)
+def test_the_short_answer_says_why_no_node_can_be_launched(world: Json, why: str, step: str, nodes: Json) -> None:
+    answer = short_answer({**world, "nodes": nodes})
+
+    assert f". No new node: {why}" in answer
+    # With a node, a smaller request may be a whole remedy, and that comes first.
+    assert not step or f"First step: {step}" in answer or (nodes and "cpu" in step and "Would help: " in answer)
+
+
+@pytest.mark.parametrize(("members", "is_refused"), [(1, False), (2, True)])
+def test_a_gang_is_not_promised_a_node_if_the_limits_allow_only_part_of_it(members: int, *, is_refused: bool) -> None:
+    pods = {f"p{number}": {"cpu": 8, "group": "g"} for number in range(members)}
+
+    answer = short_answer(
+        {"pools": AT_LIMIT, "types": {"t": {}}, "groups": {"g": {"min": members}}, "pods": pods}, "p0"
+    )
+
+    assert ("NodePool default: its limits are reached" in answer) == is_refused
+    assert ("a NodePool offers a node" in answer) != is_refused

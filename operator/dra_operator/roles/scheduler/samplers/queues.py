@@ -14,6 +14,7 @@ from dra_scheduling.charges.capacity import ResourceView
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT
 from dra_scheduling.charges.unlisted_classes import by_resource, unlisted_in
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.nodes.launchable_room import LaunchableRoom
 from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.queues.amounts import INFINITE, Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
@@ -61,6 +62,7 @@ class QueueSampler:
         self._waits = waits
         self._gpu_setting = "" if gpu == DEFAULT_GPU_TEXT else gpu
         self._cluster = cluster
+        self._launchable = LaunchableRoom(cluster)
         self._deliver = deliver
         self._due = 0.0
         self._revisions: object = None
@@ -100,7 +102,7 @@ class QueueSampler:
         yield from self._read_pools()
         cluster, unlisted = self._cluster, by_resource(self._pools)
         # One table for the whole sample: the next one is compared with it.
-        table, gaps = cluster.shares.current(), cluster.charges.model_gaps()
+        table, gaps = cluster.shares.current(), self._launchable.model_gaps()
         for name in self._changed(table, (cluster.queues.revision, cluster.classes.revision, unlisted, gaps)):
             figures = None
             if name in cluster.queues.objects:
