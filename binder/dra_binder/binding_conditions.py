@@ -17,6 +17,7 @@ from dra_scheduling.model.claims import (
     ResourceClaim,
     ResourceClaimConsumerReference,
 )
+from dra_scheduling.model.crds.bind_faults import DEVICE_TIMEOUT, NOT_MADE_READY
 
 TRUE = "True"
 MOST_NAMED = 3
@@ -79,7 +80,7 @@ def check_readiness(claims: Iterable[ResourceClaim], now: str, timeout: float) -
         if allocation.allocation_timestamp:
             left = timeout - seconds_between(allocation.allocation_timestamp, now)
             if left <= 0:
-                reason = f"device binding timeout: not ready {timeout:g} s after the allocation: {in_short(missing)}"
+                reason = f"{DEVICE_TIMEOUT}: not ready {timeout:g} s after the allocation: {in_short(missing)}"
                 return GiveUp(reason, spoiled=(allocation,))
             seconds.append(max(left, SHORTEST_WAIT))
         waits += missing
@@ -100,7 +101,7 @@ def _failures(claim: ResourceClaim) -> Iterator[str]:
         for condition in _conditions(claim, result).values():
             if condition.type in result.binding_failure_conditions and condition.status == TRUE:
                 reported = ": ".join(filter(None, (condition.type, condition.reason, condition.message)))
-                yield f"device {result.device_id} of claim {claim.key} could not be made ready: {reported}"
+                yield f"device {result.device_id} of claim {claim.key} {NOT_MADE_READY}: {reported}"
 
 
 def _missing(claim: ResourceClaim) -> Iterator[str]:

@@ -24,13 +24,13 @@ from dra_binder.progress import Progress
 from dra_binder.steps import read_pod
 from dra_kube.errors import ApiError, BudgetError, ConflictError, MissingError, UnclearError
 from dra_scheduling.extended_resources.resource_names import may_have_accelerators
+from dra_scheduling.model.crds.bind_faults import NOBODY_EVICTED
 from dra_scheduling.model.crds.bindrequests import IDLE, PENDING, BindPromise, BindRequest, Victim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.gpu_idle import pod_idle_since
 from dra_scheduling.model.pods import Pod
 
 EPOCH = "1970-01-01T00:00:00Z"
-NOBODY_EVICTED = "nobody is evicted, since the pod could not be bound afterwards"
 NEEDS_DELETE = "to pass a PodDisruptionBudget, the binder needs the right to delete pods"
 
 

@@ -90,7 +90,8 @@ class DirectBind:
         # Also after 409: the API server reports errors of its storage that way.
         self._is_in_doubt = True
         if isinstance(end.found, ApiError):
-            return Retry(str(end.error), after=end.found.retry_after)
+            # The read comes first: where it fails too, the Binding's error says nothing of the node.
+            return Retry(f"{end.found}, after it {end.error}", after=end.found.retry_after)
         version = self._pod.metadata.resource_version
         settled = self._take_in(end.found)
         if settled is None and self._pod.metadata.resource_version == version:

@@ -14,7 +14,7 @@ class Chosen(msgspec.Struct, frozen=True, kw_only=True):
 
     `free_left` is the number of devices that the claims could also have had and that stay free: the smaller, the fuller
     the node. `score` is what the alternatives are worth, the higher the better. `steps` is the number of devices that
-    the search tried.
+    the search tried. `awaited` devices are of pools with binding conditions.
     """
 
     choice: tuple[int, ...]
@@ -22,6 +22,7 @@ class Chosen(msgspec.Struct, frozen=True, kw_only=True):
     steps: int
     free_left: int
     score: int = 0
+    awaited: int = 0
 
 
 class Allocated(msgspec.Struct, frozen=True, kw_only=True):

@@ -17,13 +17,13 @@ LONGEST_ANNOTATION = 256
 
 
 def is_usable(cluster: Cluster, node: str, pod: Pod) -> bool:
-    """Whether the node is there, is not cordoned, tainted or labeled against such a pod, and does not reject it."""
+    """Whether the node is there, is not cordoned, tainted or labeled against such a pod, and has not failed it."""
     state = cluster.nodes.get(node)
     # The pod of a hold is only an outline, whose job and run time may be unknown.
     if cluster.refuses_at(node, pod) and (cluster.is_closed(node) or cluster.pod(pod.key) is pod):
         return False
     return (
-        state is not None and static_refusal(pod, state.node) is None and node not in cluster.rejections.avoided_by(pod)
+        state is not None and static_refusal(pod, state.node) is None and node not in cluster.failures.avoided_by(pod)
     )
 
 

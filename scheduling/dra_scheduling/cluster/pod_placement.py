@@ -1,6 +1,6 @@
 """Finds the best node for one pod, with its devices and volumes, or the reasons why there is none."""
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 
 import msgspec
@@ -12,7 +12,6 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, as_reason, one_line
 from dra_scheduling.cluster.cluster import Cluster
-from dra_scheduling.cluster.failed_volume_binds import least_recently_failed
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, taken_of_node
 from dra_scheduling.extended_resources.special_claim import SpecialClaim, over_limit_everywhere
@@ -20,11 +19,13 @@ from dra_scheduling.fit.evaluate import NodePlacement, find_placement
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking.best_node import best_node
 from dra_scheduling.fit.ranking.node_ranking import Evaluate, Summary
+from dra_scheduling.instancetypes import ZONE_LABEL
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.crds.bindrequests import ExtendedResourceClaimAllocation, GroupClaims, ResourceClaimAllocation
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome, OutOfBudget, Unschedulable, Waiting
+from dra_scheduling.topology.node_sets import NodeMask, Partition
 from dra_scheduling.volumes.matching import find_bindings
 from dra_scheduling.volumes.pod_volumes import with_claim_names
 
@@ -32,12 +33,14 @@ from dra_scheduling.volumes.pod_volumes import with_claim_names
 class NodeHints(msgspec.Struct, frozen=True, kw_only=True):
     """What overrides the scores for one pod: nodes to try first, and nodes to try last.
 
-    `failed` are the nodes on which its volumes could not be bound, oldest failure first. `only` is the one node that
-    a plan allows, empty if it allows none yet. No node outside of `within` is chosen.
+    `failed` are the nodes to try last, oldest failure first; with `zones_take_turns`, the other nodes of their zones
+    come just before them. `only` is the one node that a plan allows, empty if it allows none yet. No node outside of
+    `within` is chosen.
     """
 
     nominated: tuple[str, ...] = ()
     failed: tuple[str, ...] = ()
+    zones_take_turns: bool = False
     only: str | None = None
     within: Collection[str] | None = None
 
@@ -94,13 +97,30 @@ def _by_hints(
 ) -> str | None:
     """Return the first of the pod's own nodes that takes it, else the best one that the hints allow."""
     ranking, changes = pod_class.ranking, cluster.changes
-    best = next((node for node in own if ranking.takes(node, changes, evaluate)), None)
-    if hints.failed and (best is None or best in hints.failed):
-        best = least_recently_failed(cluster, ranking.in_order(changes, evaluate), hints.failed)
+    untried = (node for node in own if node not in hints.failed)
+    best = next((node for node in untried if ranking.takes(node, changes, evaluate)), None)
+    if best is None and hints.failed:
+        rankings = map(pod_class.ranking_within, filter(None, _after_failures(cluster, hints)))
+        best = next(filter(None, (one.best(changes, evaluate) for one in rankings)), None)
     best = best or ranking.best(changes, evaluate)
     if hints.within is not None and best is not None and best not in hints.within:
         return pod_class.ranking_within(cluster.topology.nodes.known(hints.within)).best(changes, evaluate)
     return best
+
+
+def _after_failures(cluster: Cluster, hints: NodeHints) -> Iterator[NodeMask]:
+    """Yield sets of nodes in the order in which a pod with failed nodes tries them."""
+    sets = cluster.topology.nodes
+    untried = sets.everything & ~sets.known(hints.failed)
+    failed = [sets.bits[node] for node in hints.failed if node in sets.bits]
+    if hints.zones_take_turns:
+        zones = sets.table(Partition(ZONE_LABEL, unlabelled="")).members.values()
+        newest_first = dict.fromkeys(zone for node in reversed(failed) for zone in zones if zone & node)
+        yield untried & ~sum(newest_first)
+        yield from (untried & zone for zone in reversed(newest_first))
+    else:
+        yield untried
+    yield from failed
 
 
 def assignment_of(

@@ -21,6 +21,8 @@ class WriteResult(Enum):
     """There was no answer: the write may have been applied."""
     UNSETTLED = "Unsettled"
     """The write may still be applied. Its pod keeps its room and holds up no other decision; another result follows."""
+    REFUSED_FOR_NODE = "RefusedForNode"
+    """The Binding of a plain pod has failed, and that to another node might not."""
     REFUSED = "Refused"
     """Any other error."""
     DROPPED = "Dropped"

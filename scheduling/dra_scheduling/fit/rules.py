@@ -22,7 +22,7 @@ from dra_scheduling.basics.requirements import term_matches
 from dra_scheduling.basics.scoring import StorageFit
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.plugins.device_plugin_migration import DevicePluginMigration
-from dra_scheduling.fit.plugins.dynamic_resources import AllocatedClaims, DynamicResources
+from dra_scheduling.fit.plugins.dynamic_resources import AllocatedClaims, BindingConditions, DynamicResources
 from dra_scheduling.fit.plugins.extended_resources import ExtendedResources
 from dra_scheduling.fit.plugins.held_for_gang import HeldForGang
 from dra_scheduling.fit.plugins.image_locality import ImageLocality
@@ -88,6 +88,7 @@ RULES: tuple[Rule[Any], ...] = (
     NodeResourcesFit(),
     DevicePluginMigration(),
     DynamicResources(),
+    BindingConditions(),
     QueueLimitsRule(),
     NodeAllocatableResources(),
     NodeDeclaredFeatures(),

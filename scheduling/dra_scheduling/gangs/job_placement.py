@@ -3,10 +3,12 @@
 A gang first gets a quick search, which honours preferred levels and leaves a domain after a few retries. If members of
 one kind found no room after others, it starts over with those in front. Only then comes the complete search, whose
 failure is a proof. A gang that was placed on the first devices that fit gets its preferred ones in the end. If
-members then meet on a shared GPU, one more quick search tries to keep them apart.
+members then meet on a shared GPU, one more quick search tries to keep them apart. A placement on a node on which the
+gang has failed stands only if there is none without it, in whichever domain.
 """
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 
 import msgspec
 from msgspec.structs import replace
@@ -14,7 +16,15 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, as_reason, one_line
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, assignment_of, decide_pod, no_hints, waiting
+from dra_scheduling.cluster.pod_placement import (
+    NO_HINTS,
+    HintsOf,
+    NodeHints,
+    assignment_of,
+    decide_pod,
+    no_hints,
+    waiting,
+)
 from dra_scheduling.cluster.pod_prechecks import class_of, present_class, usable_claims
 from dra_scheduling.cluster.statement import Checkpoint, Statement
 from dra_scheduling.fit.evaluate import NodePlacement, find_placement
@@ -25,6 +35,7 @@ from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shared_gpus import gpu_shares, meet_on_a_gpu, shares_of_other_members
 from dra_scheduling.gangs.shortfall import MemberKind, NextStep, Shortfall
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, OutOfBudget, Unschedulable, Waiting
 from dra_scheduling.state.gang_refusals import GangRefusal, Obstacle, ObstacleKind
@@ -84,7 +95,11 @@ def place_job(  # noqa: PLR0913 - the terms of one placement
         found = JobPlacement(refusals=tuple(waiting(pod, step.unready.get(pod.key, root)) for pod in step.pods))
     else:
         sets = cluster.topology.nodes
-        found = _search(cluster, trial, step, root, budget, sets.everything if within is None else sets.known(within))
+        nodes = sets.everything if within is None else sets.known(within)
+        unplaced, search = trial.checkpoint(), partial(_search, cluster, trial, step, root, budget)
+        found = search(nodes)
+        if cluster.failures.has_any:
+            found = _off_failed_nodes(found, trial, unplaced, _sets_to_try(cluster, own, found, nodes), search)
     if found.refusals:
         trial.rollback(start)
     return found
@@ -161,6 +176,38 @@ def _search(
         else:
             mode = SearchPass.COMPLETE
     return _not_placed(gang, search, nodes, budget, steps)
+
+
+def _sets_to_try(
+    cluster: Cluster, hints: Mapping[ObjectKey, NodeHints], found: JobPlacement, nodes: NodeMask
+) -> Iterator[NodeMask]:
+    """Yield the nodes without the failed ones, then with ever more of the oldest, until the placement is among them."""
+    longest_first = sorted(dict.fromkeys(one.failed for one in hints.values()), key=len, reverse=True)
+    failed = list(dict.fromkeys(node for some in longest_first for node in some))
+    used, allowed = {one.node for one in found.assignments}, 0
+    while not used.isdisjoint(failed[allowed:]):
+        yield nodes & ~cluster.topology.nodes.known(failed[allowed:])
+        allowed = max(2 * allowed, 1)
+
+
+def _off_failed_nodes(
+    found: JobPlacement,
+    trial: Statement,
+    start: Checkpoint,
+    node_sets: Iterable[NodeMask],
+    search: Callable[[NodeMask], JobPlacement],
+) -> JobPlacement:
+    """Return the placement on the first of these sets that holds the gang, or else the one that was found."""
+    steps, is_assumed = found.steps, True
+    for nodes in node_sets:
+        trial.rollback(start)
+        other, is_assumed = search(nodes), False
+        steps += other.steps
+        if other.assignments:
+            return replace(other, steps=steps)
+    for one in () if is_assumed else found.assignments:
+        trial.assume(one)
+    return replace(found, steps=steps)
 
 
 def _on_different_gpus(

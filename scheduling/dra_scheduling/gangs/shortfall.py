@@ -196,8 +196,7 @@ class NextStep:
         self.domains = list(terms.values())
         kinds: dict[Hashable, MemberKind] = {}
         for pod, found, claims in ready:
-            hints = self.hints[pod.key]
-            only = None if hints.failed else hints.only
+            only = self.hints[pod.key].only
             shared = tuple(key if key in self.shared_claims else None for key in claims)
             key = (found, only, shared, tuple(one.selects(pod) for one in self.domains))
             kind = kinds.setdefault(key, MemberKind(found, only, []))

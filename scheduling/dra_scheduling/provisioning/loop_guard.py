@@ -44,7 +44,8 @@ def would_repeat_failure(
     `is_excused`.
     """
     for claim, node in unused_nodes_for(cluster, asked.pod):
-        if is_excused and is_excused(node.name):
+        # A machine on which binds fail says nothing of its type. Such a pod has a pause of its own.
+        if (is_excused and is_excused(node.name)) or node.name in cluster.failures.avoided_by(asked.pod):
             continue
         promised = as_promised(cluster, claim)
         if promised is None or answer_of(promised, asked, context) is not None:

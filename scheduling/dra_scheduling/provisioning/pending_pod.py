@@ -33,7 +33,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.pod_requirements import Variant, preferred_models, preferred_terms, variants
-from dra_scheduling.state.kubelet_rejections import SUSPECT
+from dra_scheduling.state.node_failures import MAY_BE_REJECTED
 from dra_scheduling.template_devices import PodClaims, Replanning
 
 _encoder = msgspec.json.Encoder(enc_hook=str)
@@ -183,8 +183,9 @@ def ask(cluster: Cluster, pod: Pod, replanning: Replanning = NOBODY_GOES) -> Pen
     """
     if pod.spec.node_name or pod.metadata.uid in replanning.deleting:
         return _asked(cluster, as_unplaced(pod), _anew(cluster, pod, replanning))
-    if cluster.rejections.is_suspect(pod):
-        return Refusal(reason="NodeRejectsPods", message=SUSPECT, wake=ClusterEvent.NODE)
+    if doubt := cluster.failures.against_new_node(pod):
+        reason = "NodeRejectsPods" if doubt == MAY_BE_REJECTED else "BindsKeepFailing"
+        return Refusal(reason=reason, message=doubt, wake=ClusterEvent.NODE)
     resolved = usable_claims(cluster, pod)
     if not isinstance(resolved, Refusal) and any(replanning.concerns(item.claim) for item in resolved.claims):
         resolved = _anew(cluster, pod, replanning)

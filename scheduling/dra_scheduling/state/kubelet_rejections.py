@@ -14,9 +14,10 @@ a lacking resource, a failed device plugin, node pressure or a shutdown.
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import grouped, move_member
+from dra_scheduling.basics.mappings import exchange, grouped, move_member
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.bind_faults import BindFault
 from dra_scheduling.model.pods import ADMISSION_ERROR, OUT_OF, Pod
 from dra_scheduling.state.cluster_clock import ClockReader, ClusterClock
 from dra_scheduling.state.node_state import charge_of
@@ -28,7 +29,6 @@ WINDOW_SECONDS = MOST_REJECTIONS * AVOID_SECONDS
 """It spans the rejections of pods that each waited for the node to open, so that one more closes it again."""
 OF_NODES = (ADMISSION_ERROR, OUT_OF, "Evicted", "NodeShutdown")
 """How the reasons begin that point to a fault of the node."""
-SUSPECT = "another kubelet may reject it too"
 
 
 class Concerned(NamedTuple):
@@ -51,10 +51,11 @@ class KubeletRejection(Value, frozen=True):
 
 
 class Avoidance(NamedTuple):
-    """Until when a node is avoided, and kubelet's last reason."""
+    """Until when a node is avoided, and kubelet's last reason, or else the `fault` of the last bind."""
 
     until: float
     reason: str
+    fault: BindFault | None = None
 
 
 class KubeletRejections(ClockReader):
@@ -65,6 +66,7 @@ class KubeletRejections(ClockReader):
         self._by_node: dict[str, dict[str, KubeletRejection]] = {}
         self._avoided: dict[str, dict[Concerned, Avoidance]] = {}
         self._nodes_of: dict[Concerned, set[str]] = {}
+        self._latest: dict[str, dict[Concerned, float]] = {}
         self._outdated: set[str] = set()
 
     def __bool__(self) -> bool:
@@ -96,6 +98,15 @@ class KubeletRejections(ClockReader):
         """Give the next node of that name a fresh start."""
         if self._by_node.pop(name, None):
             self._outdated.add(name)
+
+    def latest(self, pod: Pod) -> dict[str, float]:
+        """Return by node when it has last rejected a pod of the same controller, if that was lately."""
+        self._update()
+        if not self._latest or pod.metadata.controller is None:
+            return {}
+        (own,) = _concerned(pod, ())
+        times = ((node, some[own]) for node, some in self._latest.items() if own in some)
+        return {node: time for node, time in times if time + WINDOW_SECONDS > self.now}
 
     def avoided_by(self, pod: Pod) -> dict[str, Avoidance]:
         """Return the nodes that the pod avoids now, by name. The pod of a DaemonSet has no other, and avoids none."""
@@ -131,7 +142,9 @@ class KubeletRejections(ClockReader):
             node = self._outdated.pop()
             for concerned in self._avoided.pop(node, ()):
                 move_member(self._nodes_of, node, concerned, None)
-            for concerned, avoidance in _avoidances(self._by_node.get(node, {}).values()):
+            by_time = sorted(self._by_node.get(node, {}).values(), key=lambda one: (one.time, one.uid))
+            exchange(self._latest, node, {one.concerned[0]: one.time for one in by_time} or None)
+            for concerned, avoidance in _avoidances(by_time):
                 self._avoided.setdefault(node, {})[concerned] = avoidance
                 move_member(self._nodes_of, node, None, concerned)
 
@@ -143,8 +156,7 @@ def _concerned(pod: Pod, resources: Iterable[str]) -> tuple[Concerned, ...]:
     return Concerned(namespace, f"{owner.kind}/{owner.name}" if owner else ""), *of_resources
 
 
-def _avoidances(rejections: Iterable[KubeletRejection]) -> Iterator[tuple[Concerned, Avoidance]]:
-    by_time = sorted(rejections, key=lambda one: (one.time, one.uid))
+def _avoidances(by_time: Iterable[KubeletRejection]) -> Iterator[tuple[Concerned, Avoidance]]:
     for concerned, some in grouped((each, one) for one in by_time for each in one.concerned).items():
         recent = [one for one in some if one.time >= some[-1].time - WINDOW_SECONDS]
         if len(recent) >= MOST_REJECTIONS and (concerned.namespace or len({one.namespace for one in recent}) > 1):

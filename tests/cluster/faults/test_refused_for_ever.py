@@ -33,6 +33,36 @@ def test_a_pod_that_nobody_may_bind_neither_blocks_others_nor_floods_the_server(
         world.remove("v1/pods", "hopeless")
 
 
+def three_pods_beside_two_nodes(world: World) -> list[str]:
+    """Creates a pod with a claim, one with an extended resource and a plain one, all of which would prefer n1."""
+    world.gpu_node("n1", 2)
+    world.gpu_node("n2", 4)
+    world.gpu_template(world.gpu_class(extended=world.resource))
+    world.pod("claim", manifests.from_template("gpu", "gpus"))
+    world.pod("extended", limits={world.resource: 1})
+    world.pod("plain")
+    return ["claim", "extended", "plain"]
+
+
+@pytest.mark.controlplane
+def test_pods_leave_a_node_to_which_admission_refuses_bindings(world: World) -> None:
+    with refused(world, "probe", "Binding", world.named("n1")):
+        pods = three_pods_beside_two_nodes(world)
+
+        assert {world.bound(pod) for pod in pods} == {world.named("n2")}
+        world.told("claim", "BindFailed", REASON)
+
+
+@pytest.mark.parametrize(("code", "node"), [(500, "n2"), (503, "n1"), (429, "n1"), (409, "n1")])
+def test_only_an_answer_that_may_be_about_the_node_moves_pods(world: World, proxy: Proxy, code: int, node: str) -> None:
+    with proxy.disturbed(Match(method="POST", path="/binding", body=f'"{world.named("n1")}"'), answer(code)):
+        pods = three_pods_beside_two_nodes(world)
+        for pod in pods:
+            world.told(pod, "BindFailed", str(code))
+
+    assert {world.bound(pod) for pod in pods} == {world.named(node)}
+
+
 def test_retries_of_a_refused_pod_grow_apart(world: World, proxy: Proxy) -> None:
     world.gpu_node("n1", 1)
     world.gpu_class(extended=world.resource)

@@ -17,8 +17,9 @@ PROBES: Json = {
 }
 
 
-def policy(name: str, pod: str, kind: str) -> tuple[Json, Json]:
-    """An admission policy that refuses that kind of request for a pod."""
+def policy(name: str, pod: str, kind: str, node: str = "") -> tuple[Json, Json]:
+    """An admission policy that refuses that kind of request for a pod, or with a `node` every Binding to that."""
+    allowed = f"object.target.name != '{node}'" if node else f"object.metadata.name != '{pod}'"
     operation = {
         "apiGroups": [""],
         "apiVersions": ["v1"],
@@ -27,7 +28,7 @@ def policy(name: str, pod: str, kind: str) -> tuple[Json, Json]:
     }
     spec = {
         "matchConstraints": {"resourceRules": [operation]},
-        "validations": [{"expression": f"object.metadata.name != '{pod}'", "message": REASON}],
+        "validations": [{"expression": allowed, "message": REASON}],
     }
     binding = {"policyName": name, "validationActions": ["Deny"]}
     return (
@@ -42,22 +43,23 @@ def policy(name: str, pod: str, kind: str) -> tuple[Json, Json]:
 
 
 @contextmanager
-def refused(world: World, pod: str, kind: str) -> Iterator[None]:
-    """That kind of request is refused for a pod of that name while the block lasts."""
+def refused(world: World, pod: str, kind: str, node: str = "") -> Iterator[None]:
+    """That kind of request is refused for a pod of that name, or for the node, while the block lasts."""
     name = world.named("policy")
-    for body in policy(name, pod, kind):
+    for body in policy(name, pod, kind, node):
         world.api.create(body)
     try:
-        wait_until(lambda: is_refused(world, pod, kind), "the policy to be in force")
+        wait_until(lambda: is_refused(world, pod, kind, node), "the policy to be in force")
         yield
     finally:
         for resource in (BINDINGS, POLICIES):
             world.api.delete(resource, name)
 
 
-def is_refused(world: World, pod: str, kind: str) -> bool:
+def is_refused(world: World, pod: str, kind: str, node: str = "") -> bool:
     """Whether the server would refuse it."""
     body = {**PROBES[kind], "kind": kind, "metadata": {"name": pod}}
+    body |= {"target": {"kind": "Node", "name": node}} if node else {}
     path = f"/api/v1/namespaces/{world.namespace}/pods/{pod}/{kind.lower()}?dryRun=All"
     try:
         world.api.request("POST", path, body)

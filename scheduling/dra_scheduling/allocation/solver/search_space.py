@@ -18,15 +18,15 @@ class SearchSpace:
     """The devices in reach of one node, those of pools with binding conditions last (as kube-scheduler orders them).
 
     Pools that are not complete and valid are kept apart and hand out nothing. `shareable` devices can be in several
-    claims, `charged` ones have drawn from their counters already.
+    claims, `charged` ones have drawn from their counters already, and `conditional` ones are of those last pools.
     """
 
-    __slots__ = ("_available", "_verdicts", "broken", "charged", "pools", "shareable")
+    __slots__ = ("_available", "_verdicts", "broken", "charged", "conditional", "pools", "shareable")
 
     def __init__(self, pools: tuple[PoolOnNode, ...], ledger: Ledger) -> None:
         self.pools: list[tuple[int, PoolOnNode, FreeDevices]] = []
         self.broken: list[PoolOnNode] = []
-        self.shareable = self.charged = 0
+        self.shareable = self.charged = self.conditional = 0
         self._verdicts: dict[DeviceCriteria, SelectorMasks] = {}
         self._available: dict[DeviceCriteria, int] = {}
         self.lay_out(pools, lambda pool: pool.free_devices(ledger))
@@ -42,6 +42,8 @@ class SearchSpace:
             self.pools.append((offset, pool, free_devices))
             self.shareable |= pool.shareable << offset
             self.charged |= free_devices.charged << offset
+            if pool.has_conditions:
+                self.conditional |= pool.everything << offset
             offset += pool.width
 
     def verdict(self, criteria: DeviceCriteria) -> SelectorMasks:

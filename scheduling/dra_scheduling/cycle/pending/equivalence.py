@@ -10,6 +10,7 @@ from dra_scheduling.basics.digests import digest_of
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.failed_nodes import against_evictions
 from dra_scheduling.cluster.held_places import controller_of
 from dra_scheduling.cluster.job_terms import waiting_terms
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
@@ -103,8 +104,8 @@ def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
     # Reserved room is lent only to pods that can be evicted. Such a pod must not wait behind a protected one.
     protected = ("protected",) if is_protected(cluster, pod, cluster.reservations.now) else ()
     key = cluster.pod_classes.lasting_key(pod, resolved)
-    avoided = cluster.rejections.avoided_by(pod)
-    rejected = (*avoided, cluster.rejections.is_suspect(pod)) if avoided else ()
+    avoided = cluster.failures.avoided_by(pod)
+    rejected = (*avoided, against_evictions(cluster, pod)) if avoided else ()
     # A refusal names the pod's volume claims. Copied to an equal job, it would name the wrong ones.
     volumes = volume_claims(pod) if pod.has_storage else ()
     return digest_of((key, across, cluster.jobs.leaf_of(job, pod), *needed, *protected, *rejected, *volumes))

@@ -6,6 +6,12 @@ from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims, reach_re
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.rule import OnlyRequests, ResourceRule, Rule, RuleView, Wanted
+from dra_scheduling.fit.scoring.profiles import Normalization, RuleScore
+from dra_scheduling.fit.scoring.terms import FeasibleNode
+from dra_scheduling.model.pods import Pod
+
+AWAITING_WEIGHT = 10
+"""It outweighs what the profile `kube` gives for an emptier node."""
 
 
 class AllocatedClaims(OnlyRequests, Rule[ResolvedClaims]):
@@ -40,3 +46,33 @@ class DynamicResources(OnlyRequests, ResourceRule[bool]):
         """Keep the machines on which the search finds devices; return the allocator's reason if there are none."""
         refusal = host.require_devices()
         return () if refusal is None else (refusal,)
+
+
+class BindingConditions(Rule[None]):
+    """Prefers the nodes on which fewer of a pod's devices have to be awaited; a part of DynamicResources.
+
+    The driver of a fabric attaches a device to a node, and has the pod scheduled again. By the other scores, the pod
+    would leave that device idle, and have one attached to the next node.
+    """
+
+    name = "BindingConditions"
+    part_of = "DynamicResources"
+    holds_for_group = True
+
+    def signature(self, _: Pod, view: RuleView) -> bool | None:
+        """Return True if any device has binding conditions, else None."""
+        return True if view.conditional_slices else None
+
+    def prepare(self, _: Wanted, _view: RuleView) -> None:
+        """Return None, since no node is refused."""
+
+    def score(self, wanted: Wanted, view: RuleView) -> RuleScore | None:
+        """Return the score, None where it would be the same on all nodes."""
+        if not (wanted.has_devices and view.conditional_slices):
+            return None
+        fewest = Normalization(is_reversed=True)
+        return RuleScore(count=_awaited, weight=AWAITING_WEIGHT, normalization=fewest, precedes_packing=True)
+
+
+def _awaited(node: FeasibleNode) -> int:
+    return 0 if node.chosen is None else node.chosen.awaited

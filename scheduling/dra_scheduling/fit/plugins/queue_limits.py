@@ -154,7 +154,7 @@ class QueueLimitsRule(ResourceRule[LimitedClaims]):
         if not requests or not isinstance(found := view.limits(wanted.pod), Headroom):
             return None
         count = partial(_charged, found.measure, requests)
-        return RuleScore(count=count, weight=2, normalization=Normalization(is_reversed=True), is_charge=True)
+        return RuleScore(count=count, weight=2, normalization=Normalization(is_reversed=True), precedes_packing=True)
 
     def fit(self, prepared: LimitedClaims, host: ResourceHost) -> Sequence[Refusal]:
         """Keep the machines with devices within the headroom; else return the refusal of the preferred ones."""
@@ -213,7 +213,7 @@ class QueueModels(OnlyRequests, Rule[ModelChoice]):
         need = wanted.needs.on(frozenset(), choice.classes) if choice.classes else None
         query = wanted.needs.requested.query if need is None or isinstance(need, Refusal) else need.query
         count = partial(model_rank, choice, query)
-        return RuleScore(count=count, weight=10, normalization=Normalization(is_reversed=True), is_charge=True)
+        return RuleScore(count=count, weight=10, normalization=Normalization(is_reversed=True), precedes_packing=True)
 
 
 def _charged(measure: DeviceMeasure, requests: Sequence[ParsedRequest], node: FeasibleNode) -> int:

@@ -1,4 +1,4 @@
-"""Keeps pods off the nodes whose kubelet keeps rejecting pods like them."""
+"""Keeps pods off the nodes whose kubelet keeps rejecting pods like them, or on which their binds keep failing."""
 
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import time_of
@@ -16,7 +16,7 @@ class RejectingNodes(Rule[dict[str, Refusal]]):
 
     def signature(self, pod: Pod, view: RuleView) -> dict[str, Avoidance] | None:
         """Return the avoided nodes, None if there are none."""
-        return (view.rejections.avoided_by(pod) or None) if view.rejections else None
+        return (view.failures.avoided_by(pod) or None) if view.failures and view.failures.has_any else None
 
     def prepare(self, wanted: Wanted, view: RuleView) -> dict[str, Refusal] | None:
         """Return the refusal of each avoided node."""
@@ -29,7 +29,8 @@ class RejectingNodes(Rule[dict[str, Refusal]]):
 
 
 def _refusal(avoidance: Avoidance) -> Refusal:
+    next_try = f", next try at {time_of(avoidance.until)}"
+    if avoidance.fault is not None:
+        return refused("BindsKeepFailing", f"its binds keep failing ({avoidance.fault})", next_try)
     reason = f" ({avoidance.reason})" if avoidance.reason else ""
-    return refused(
-        "NodeRejectsPods", f"kubelet keeps rejecting pods{reason}", f", next try at {time_of(avoidance.until)}"
-    )
+    return refused("NodeRejectsPods", f"kubelet keeps rejecting pods{reason}", next_try)

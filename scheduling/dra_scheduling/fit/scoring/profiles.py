@@ -44,8 +44,8 @@ class RuleScore(msgspec.Struct, frozen=True, kw_only=True):
     normalization: Normalization | None = Normalization()
     is_default: bool = False
     """Whether pods get it without stating a preference. In tiers, it then counts less than the packing of devices."""
-    is_charge: bool = False
-    """Whether it is what the pod is charged. In tiers, it then comes just before the packing of devices."""
+    precedes_packing: bool = False
+    """Whether, in tiers, it comes just before the packing of devices, as what the pod is charged does."""
     is_first: bool = False
     """Whether it comes before all other tiers."""
     precedes_spread: bool = False
@@ -150,9 +150,13 @@ class Tiers(msgspec.Struct, frozen=True):
         """Return the profile with one more tier for each score."""
         spread = [(name, score.as_tier()) for name, score in scores.items() if score.precedes_spread]
         scores = {name: score for name, score in scores.items() if not score.precedes_spread}
-        own = [(name, score.as_tier()) for name, score in scores.items() if not (score.is_default or score.is_charge)]
+        own = [
+            (name, score.as_tier())
+            for name, score in scores.items()
+            if not (score.is_default or score.precedes_packing)
+        ]
         defaults = [(name, score.as_tier()) for name, score in scores.items() if score.is_default]
-        charges = [(name, score.as_tier()) for name, score in scores.items() if score.is_charge]
+        charges = [(name, score.as_tier()) for name, score in scores.items() if score.precedes_packing]
         fixed = [[*charges, term, *spread] if term[0] == DEVICE_WASTE else [term] for term in self.terms.items()]
         first = [one for one in own if scores[one[0]].is_first]
         groups = (first, *self.with_tiers(fixed, [one for one in own if one not in first], defaults))

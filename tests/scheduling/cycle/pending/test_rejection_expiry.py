@@ -38,15 +38,24 @@ def node_of_next(world, name="next", **said):
     [
         ({}, "good"),
         ({"reason": "Evicted"}, "good"),
-        ({"names": "ab"}, "bad"),
-        ({"ago": 719}, "good"),
-        ({"ago": 721}, "bad"),
+        ({"names": "a"}, "good"),
+        ({"names": "a", **OTHER}, "bad"),
+        ({"ago": 2159}, "good"),
+        ({"ago": 2161}, "bad"),
         ({"reason": "Evicted", "status": {"message": "The node was low on resource: memory."}}, "bad"),
         ({"spec": {"schedulerName": "other"}}, "bad"),
     ],
 )
-def test_the_next_replica_goes_elsewhere_after_three_rejections(rejected, node):
+def test_the_next_replica_goes_elsewhere_after_a_rejection(rejected, node):
     world = world_of(good=8)
+    rejects(world, **rejected)
+
+    assert node_of_next(world) == node
+
+
+@pytest.mark.parametrize(("rejected", "node"), [({"names": "ab"}, "bad"), ({"ago": 719}, None), ({"ago": 721}, "bad")])
+def test_the_only_node_is_refused_after_three_rejections(rejected, node):
+    world = world_of()
     rejects(world, **rejected)
 
     assert node_of_next(world) == node
@@ -109,7 +118,7 @@ def test_deleted_pods_count_and_a_clock_that_is_ahead_prolongs_nothing(restart):
     assert world.placed == {"next": "bad"}
     world.step(3000)
     world.put(world.find(Node, "bad"))
-    assert not world.cluster.rejections
+    assert not world.cluster.failures.has_any
 
 
 @pytest.mark.parametrize("restart", RESTARTS)

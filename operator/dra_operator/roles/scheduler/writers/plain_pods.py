@@ -24,6 +24,7 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.shared_room import SharedRoom
 from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import WriteResult
+from dra_scheduling.model.crds.bind_faults import bind_fault
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
@@ -114,7 +115,7 @@ class PlainPodBinder(QueuedWriter):
             case GiveUp():
                 BINDS.labels("failed").inc()
                 self._show_failure(assignment, end.reason)
-                return WriteResult.REFUSED
+                return WriteResult.REFUSED_FOR_NODE if bind_fault(end.reason) else WriteResult.REFUSED
             case Gone():
                 BINDS.labels("gone").inc()
                 _log.debug("dropped a decision", pod=str(pod.key), node=assignment.node, reason=end.reason)

@@ -1,0 +1,77 @@
+"""Opens the nodes again that pods avoid after failures there, and forgets old failures."""
+
+from collections.abc import Iterable, Mapping
+
+from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.part import LoopPart
+from dra_scheduling.provisioning import nominated_nodeclaim
+from dra_scheduling.state.failed_binds import PATIENCE_SECONDS, REMEMBERED_SECONDS, FailedBind
+from dra_scheduling.state.kubelet_rejections import AVOID_SECONDS, WINDOW_SECONDS, KubeletRejection
+
+
+class FailureExpiry(LoopPart):
+    """The timer of the cluster's `failures`. It comes before the part that sets the clock."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        rejections: Iterable[KubeletRejection],
+        binds: Iterable[FailedBind],
+        time: float | None,
+    ) -> None:
+        self._cluster, self._failures, self._next_sweep = cluster, cluster.failures, 0.0
+        if time is not None:
+            cluster.clock.now = time
+            self._keep_only(rejections, binds)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the failures that still count, since their pods may be gone."""
+        now, binds = self._cluster.clock.now, tuple(self._failures.binds)
+        recent = tuple(sorted(self._recent(now), key=lambda one: one.uid))
+        return {"rejections": recent, "failed_binds": binds, "rejections_time": now if recent or binds else None}
+
+    def advance(self, now: float) -> ClusterEvent | None:
+        """Let time pass, and wake pods if a node has opened."""
+        if not self._failures.has_any:
+            return None
+        if self.is_due(now):
+            self._keep_closed(now)
+        has_opened = self.is_due(now)
+        if self._next_sweep <= now:
+            self._next_sweep = now + AVOID_SECONDS
+            self._keep_only(self._recent(now), self._failures.binds)
+        return ClusterEvent.NODE if has_opened else None
+
+    def next_time(self) -> float | None:
+        """Return when a node opens."""
+        return self._failures.next_end() if self._failures.has_any else None
+
+    def _keep_closed(self, now: float) -> None:
+        """Keep the nodes closed to a job that has room coming elsewhere, which it would give up for another failure."""
+        binds = self._failures.binds
+        ending = {one.job: one for one in binds if binds.is_closed(one) and one.closed_until <= now}
+        for job, failed in ending.items():
+            if self._awaits_other_room(failed, now):
+                binds.keep_closed(job, now + PATIENCE_SECONDS)
+
+    def _awaits_other_room(self, failed: FailedBind, now: float) -> bool:
+        cluster = self._cluster
+        if (pod := cluster.pod(failed.pod)) is None or pod.spec.node_name:
+            return False
+        job = cluster.jobs.job_of(pod)
+        # Promises and NodeClaims have deadlines. A reservation has none, and the failed node may work by now.
+        if now < failed.last + REMEMBERED_SECONDS and cluster.reservations.of(job.key) is not None:
+            return True
+        waiting = filter(cluster.is_pending, cluster.jobs.members(job) if job.is_gang else (pod,))
+        return any(
+            cluster.placements.promise_of(one.metadata.uid) or nominated_nodeclaim(cluster, one) for one in waiting
+        )
+
+    def _keep_only(self, rejections: Iterable[KubeletRejection], binds: Iterable[FailedBind]) -> None:
+        self._failures.rejections.keep_only(rejections)
+        self._failures.binds.keep_only(binds)
+        self._failures.recount()
+
+    def _recent(self, now: float) -> Iterable[KubeletRejection]:
+        return (one for one in self._failures.rejections if one.time + WINDOW_SECONDS + AVOID_SECONDS > now)

@@ -1,0 +1,172 @@
+"""The binds that have failed in a way that may be the node's, by job: a gang, or else a pod of one name.
+
+Failed nodes are tried last, so a job that fails on a node again has no other. If that has gone on for a minute, all its
+failed nodes are closed to it for a while. It is then refused like any job, and may get a reservation or a new node.
+The other pods of its controller only try these nodes last: the cause may be the one pod.
+
+A failure counts while its pod waits, and for `REMEMBERED_SECONDS` after it. A restart keeps only each pod's last one,
+which is in its BindRequest.
+"""
+
+from bisect import bisect_right
+from collections.abc import Callable, Iterable, Iterator
+from itertools import chain
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.times import doubling_pause
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.bind_faults import BindFault
+from dra_scheduling.model.ids import DeviceID, ObjectKey
+from dra_scheduling.state.cluster_clock import ClockReader, ClusterClock
+
+REMEMBERED_SECONDS = 2_160.0
+MOST_REMEMBERED = 64
+"""Nodes for each pod."""
+PATIENCE_SECONDS = 60.0
+"""A shorter trouble closes no node."""
+LONGEST_CLOSURE = 300.0
+"""Nodes are closed for as long as the failures have lasted. That takes the place of the pod's back-off."""
+FIRST_PURCHASE_PAUSE, LONGEST_PURCHASE_PAUSE = 600.0, 3_600.0
+"""A job that fails on several nodes may be the cause itself. The pause doubles with each NodePool's node among them."""
+
+
+class FailedBind(Value, frozen=True, kw_only=True):
+    """The failures of one pod on one node, from the `first` to the `last`."""
+
+    pod: ObjectKey
+    uid: str
+    job: str
+    controller: str
+    node: str
+    fault: BindFault
+    first: float
+    last: float
+    decision: str = ""
+    """Tells the last failure from another one, however often it is seen. Empty if it is seen only once."""
+    gang_id: str = ""
+    devices: tuple[DeviceID, ...] = ()
+    """Those with binding conditions, if they have failed."""
+    is_dry_run: bool = False
+    is_of_pool: bool = False
+    """Whether the node is a NodePool's."""
+    is_gone: bool = False
+    """Whether the node is. The next one of its name has a fresh start, but the job's pause remains."""
+    closed_until: float = 0.0
+    buys_from: float = 0.0
+
+    @property
+    def has_lasted(self) -> bool:
+        """Whether it has come again after a while, which closes the job's failed nodes."""
+        return self.first + PATIENCE_SECONDS <= self.last
+
+    def is_repeated_by(self, later: FailedBind) -> bool:
+        """Whether the same has failed again. A driver that attaches devices fails each once, to have it replaced."""
+        return self.node == later.node and not self.is_gone and set(self.devices) <= set(later.devices)
+
+
+class FailedBinds(ClockReader):
+    """The failed binds. `is_waiting` says whether the pod of a name and UID still waits for a node."""
+
+    def __init__(self, clock: ClusterClock, is_waiting: Callable[[ObjectKey, str], bool]) -> None:
+        super().__init__(clock)
+        self._is_waiting = is_waiting
+        self._by_job: dict[str, list[FailedBind]] = {}
+        self._latest: dict[str, dict[str, FailedBind]] | None = None
+        self._ends: list[float] | None = None
+
+    def __bool__(self) -> bool:
+        return bool(self._by_job)
+
+    def __iter__(self) -> Iterator[FailedBind]:
+        return filter(self._counts, chain.from_iterable(self._by_job.values()))
+
+    def add(self, failed: FailedBind) -> None:
+        """Take note of one failure."""
+        known = self.of_job(failed.job)
+        own = [one for one in known if one.uid == failed.uid]
+        if failed.decision and any(one.decision == failed.decision for one in own):
+            return
+        since = min((one.first for one in known if one.is_repeated_by(failed)), default=failed.first)
+        replaced = [one for one in own if one.node == failed.node and not one.is_gone] or own[: 1 - MOST_REMEMBERED]
+        failed = replace(failed, first=since)
+        kept = [*(one for one in known if one not in replaced), failed]
+        # A search for victims does not try failed nodes last. It would return to the others as soon as they open.
+        if failed.has_lasted or (failed.is_dry_run and any(one.closed_until for one in known)):
+            lasted = failed.last - min(one.first for one in kept)
+            until = failed.last + min(lasted, LONGEST_CLOSURE)
+            buys_from = _end_of_pause(kept)
+            kept = [replace(one, closed_until=until, buys_from=buys_from) for one in kept]
+        self._set(failed.job, kept)
+
+    def succeeded(self, job: str, uid: str, node: str) -> None:
+        """Forget the pod's failures on the node to which it is bound after all."""
+        known = self._by_job.get(job, ())
+        if len(kept := [one for one in known if (one.uid, one.node) != (uid, node)]) < len(known):
+            self._set(job, kept)
+
+    def forget_node(self, name: str) -> None:
+        """Give the next node of that name a fresh start."""
+        for job in {one.job for one in self if one.node == name}:
+            self._set(job, [replace(one, is_gone=True) if one.node == name else one for one in self._by_job[job]])
+
+    def keep_closed(self, job: str, until: float) -> None:
+        """Let the nodes that are closed to the job stay so."""
+        known = self._by_job[job]
+        self._set(job, [replace(one, closed_until=until) if self.is_closed(one) else one for one in known])
+
+    def keep_only(self, failures: Iterable[FailedBind]) -> None:
+        """Know these failures and no others."""
+        kept = list(failures)
+        self._by_job, self._latest, self._ends = {}, None, None
+        for one in kept:
+            self._by_job.setdefault(one.job, []).append(one)
+
+    def of_job(self, job: str) -> list[FailedBind]:
+        """Return the job's failures, oldest first."""
+        return list(filter(self._counts, self._by_job.get(job, ())))
+
+    def latest(self, job_or_controller: str) -> list[FailedBind]:
+        """Return its last failure on each node that still exists."""
+        if self._latest is None:
+            self._latest = {}
+            for one in sorted(chain.from_iterable(self._by_job.values()), key=lambda one: (one.last, one.uid)):
+                for name in () if one.is_gone else filter(None, (one.job, one.controller)):
+                    self._latest.setdefault(name, {})[one.node] = one
+        return list(filter(self._counts, self._latest.get(job_or_controller, {}).values()))
+
+    def is_closed(self, failed: FailedBind) -> bool:
+        """Whether its node is closed to its job."""
+        return failed.closed_until > self.now and not failed.is_gone
+
+    def gets_no_node(self, job: str) -> bool:
+        """Whether the job pauses before the next new node. If its failed nodes are open, they are only full."""
+        paused = (one for one in self._by_job.get(job, ()) if one.buys_from > self.now and self._counts(one))
+        return any(one.is_gone or self.is_closed(one) for one in paused)
+
+    def next_end(self) -> float | None:
+        """Return when the next node opens, or the next pause ends."""
+        if self._ends is None:
+            known = chain.from_iterable(self._by_job.values())
+            self._ends = sorted({end for one in known for end in (one.closed_until, one.buys_from)})
+        position = bisect_right(self._ends, self.now)
+        return self._ends[position] if position < len(self._ends) else None
+
+    def _counts(self, failed: FailedBind) -> bool:
+        return failed.last + REMEMBERED_SECONDS > self.now or self._is_waiting(failed.pod, failed.uid)
+
+    def _set(self, job: str, failures: list[FailedBind]) -> None:
+        self._by_job[job], self._latest, self._ends = failures, None, None
+        if not failures:
+            del self._by_job[job]
+
+
+def _end_of_pause(failures: list[FailedBind]) -> float:
+    """Return from when on a job with these failures may get a new node."""
+    # Nodes that are gone may have had one name.
+    nodes = {(one.node, one.first if one.is_gone else None): one for one in reversed(failures)}.values()
+    if len(nodes) == 1:
+        return 0.0
+    of_pools = [one.first for one in nodes if one.is_of_pool]
+    start = max(of_pools, default=min(one.first for one in nodes))
+    return start + doubling_pause(max(len(of_pools), 1), FIRST_PURCHASE_PAUSE, LONGEST_PURCHASE_PAUSE)

@@ -1,0 +1,121 @@
+"""What follows when a pod has failed on a node: its bind has failed, or kubelet has rejected it.
+
+Such a failure leaves no trace that a rule could read, and ties between nodes are broken by name. Without this, the pod
+or its replacement would return to the same node for ever. There are three answers, whatever has failed:
+
+1. After one failure the node is tried last.
+2. After repeated ones it is refused for a while, so that the job looks for room elsewhere.
+3. While the job itself may be the cause, it gets no new node, and evicts nobody (`cluster/failed_nodes`).
+
+`kubelet_rejections` and `failed_binds` count the failures, and say whom they concern.
+"""
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from dra_scheduling.model.crds.bind_faults import BindFault
+from dra_scheduling.model.ids import DeviceID, ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.cluster_clock import ClusterClock
+from dra_scheduling.state.failed_binds import MOST_REMEMBERED, FailedBind, FailedBinds
+from dra_scheduling.state.kubelet_rejections import Avoidance, KubeletRejections
+from dra_scheduling.state.node_state import charge_of
+
+MAY_BE_REJECTED = "another kubelet may reject it too"
+MAY_FAIL_AGAIN = "its bind may fail on another node too"
+
+
+class FailedNode(NamedTuple):
+    """The last failure on a node. Without a `fault`, it is kubelet's rejection."""
+
+    time: float
+    node: str
+    fault: BindFault | None = None
+    devices: tuple[DeviceID, ...] = ()
+
+
+class NodeFailures:
+    """The failures of a cluster. `pod_named` returns a pod, and `gang_of` the name of its gang, empty for none."""
+
+    def __init__(
+        self, clock: ClusterClock, pod_named: Callable[[ObjectKey], Pod | None], gang_of: Callable[[Pod], str]
+    ) -> None:
+        self._pod_named, self._gang_of = pod_named, gang_of
+        self.rejections = KubeletRejections(clock)
+        self.binds = FailedBinds(clock, self._is_waiting)
+        self.has_any = False
+        """False only if there are no failures. Every pod asks, so it is no method."""
+
+    def add_rejection(self, pod: Pod) -> None:
+        """Take note that kubelet has rejected the pod."""
+        self.rejections.add(pod)
+        self.has_any = True
+
+    def add_bind(self, failed: FailedBind) -> None:
+        """Take note of a failed bind."""
+        self.binds.add(failed)
+        self.has_any = True
+
+    def bound(self, pod: Pod) -> None:
+        """Take note that the pod has its node."""
+        self.binds.succeeded(self.job_of(pod), pod.metadata.uid, pod.spec.node_name)
+
+    def forget_node(self, name: str) -> None:
+        """Give the next node of that name a fresh start."""
+        self.rejections.forget_node(name)
+        self.binds.forget_node(name)
+
+    def recount(self) -> None:
+        """Take note that `rejections` or `binds` were given other failures."""
+        self.has_any = bool(self.rejections or self.binds)
+
+    def job_of(self, pod: Pod) -> str:
+        """Return the `job` of the pod's failed binds. It is a name, so that it holds for a replacement."""
+        return self._gang_of(pod) or f"Pod {pod.key}"
+
+    def failed_nodes(self, pod: Pod) -> list[FailedNode]:
+        """Return the nodes on which the pod, its gang or its controller's pods have failed, oldest failure first."""
+        binds = (*self.binds.latest(self.job_of(pod)), *self.binds.latest(controller_name(pod)))
+        found = [FailedNode(one.last, one.node, one.fault, one.devices) for one in binds]
+        found += [FailedNode(time, node) for node, time in self.rejections.latest(pod).items()]
+        by_node = {one.node: one for one in sorted(found, key=lambda one: one.time)}
+        return sorted(by_node.values(), key=lambda one: (one.time, one.node))[-MOST_REMEMBERED:]
+
+    def closed_binds(self, pod: Pod) -> list[FailedBind]:
+        """Return the last failed bind on each node that they have closed to the pod. A DaemonSet's has no other."""
+        closed = list(filter(self.binds.is_closed, self.binds.latest(self.job_of(pod)))) if self.binds else []
+        return closed if closed and not charge_of(pod).is_daemon else []
+
+    def avoided_by(self, pod: Pod) -> dict[str, Avoidance]:
+        """Return the nodes that are refused to the pod now, by name."""
+        if not self.has_any:
+            return {}
+        closed = sorted((one.node, Avoidance(one.closed_until, "", one.fault)) for one in self.closed_binds(pod))
+        return dict(closed) | self.rejections.avoided_by(pod)
+
+    def against_new_node(self, pod: Pod) -> str:
+        """Return why a new node might be bought in vain for the pod; empty if nothing speaks against one."""
+        if not self.has_any:
+            return ""
+        if self.rejections.is_suspect(pod):
+            return MAY_BE_REJECTED
+        return MAY_FAIL_AGAIN if self.binds.gets_no_node(self.job_of(pod)) else ""
+
+    def given_up(self) -> set[str]:
+        """Return the nodes that are closed to a waiting pod which may get a new node in their place."""
+        closed = [one for one in self.binds if self.binds.is_closed(one) and self._is_waiting(one.pod, one.uid)]
+        return {one.node for one in closed if one.buys_from <= self.binds.now}
+
+    def next_end(self) -> float | None:
+        """Return when the next node opens to some pods, or a pod may get a new one."""
+        return min(filter(None, (self.rejections.next_end(), self.binds.next_end())), default=None)
+
+    def _is_waiting(self, key: ObjectKey, uid: str) -> bool:
+        pod = self._pod_named(key)
+        return pod is not None and pod.metadata.uid == uid and not pod.spec.node_name
+
+
+def controller_name(pod: Pod) -> str:
+    """Return the `controller` of the pod's failed binds, empty if it has none. A JobSet makes its Jobs anew."""
+    owner = pod.metadata.controller
+    return "" if owner is None else f"pods of {owner.kind} {pod.metadata.namespace}/{owner.name}"
