@@ -16,7 +16,7 @@ from dra_scheduling.model.crds.bind_faults import BindFault, bind_fault
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
-from dra_scheduling.state.failed_binds import FailedBind
+from dra_scheduling.state.failed_binds import PATIENCE_SECONDS, STRANDED_PATIENCE_SECONDS, FailedBind
 from dra_scheduling.state.node_failures import MAY_BE_REJECTED, MAY_FAIL_AGAIN, FailedNode, controller_name
 
 
@@ -71,7 +71,8 @@ def _decision_of(request: BindRequest) -> str:
 
 
 def _failed_bind(cluster: Cluster, pod: Pod, node: str, fault: BindFault, time: float) -> FailedBind:
-    state = cluster.nodes.get(node)
+    state, job = cluster.nodes.get(node), cluster.jobs.job_of(pod)
+    is_stranded = fault is BindFault.BINDING and cluster.jobs.runs_below_minimum(job)
     return FailedBind(
         pod=pod.key,
         uid=pod.metadata.uid,
@@ -81,6 +82,7 @@ def _failed_bind(cluster: Cluster, pod: Pod, node: str, fault: BindFault, time: 
         fault=fault,
         first=time,
         last=time,
+        patience=STRANDED_PATIENCE_SECONDS if is_stranded else PATIENCE_SECONDS,
         is_of_pool=state is not None and NODE_POOL_LABEL in state.node.metadata.labels,
     )
 

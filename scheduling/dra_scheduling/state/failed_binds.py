@@ -11,6 +11,7 @@ which is in its BindRequest.
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator
 from itertools import chain
+from operator import itemgetter
 
 from msgspec.structs import replace
 
@@ -25,7 +26,9 @@ MOST_REMEMBERED = 64
 """Nodes for each pod."""
 PATIENCE_SECONDS = 60.0
 """A shorter trouble closes no node."""
-LONGEST_CLOSURE = 300.0
+STRANDED_PATIENCE_SECONDS = 10.0
+"""The same for a gang whose other members are bound. They are evicted as stale unless it finds room soon."""
+SHORTEST_CLOSURE, LONGEST_CLOSURE = 30.0, 300.0
 """Nodes are closed for as long as the failures have lasted. That takes the place of the pod's back-off."""
 FIRST_PURCHASE_PAUSE, LONGEST_PURCHASE_PAUSE = 600.0, 3_600.0
 """A job that fails on several nodes may be the cause itself. The pause doubles with each NodePool's node among them."""
@@ -42,6 +45,7 @@ class FailedBind(Value, frozen=True, kw_only=True):
     fault: BindFault
     first: float
     last: float
+    patience: float = PATIENCE_SECONDS
     decision: str = ""
     """Tells the last failure from another one, however often it is seen. Empty if it is seen only once."""
     gang_id: str = ""
@@ -58,7 +62,7 @@ class FailedBind(Value, frozen=True, kw_only=True):
     @property
     def has_lasted(self) -> bool:
         """Whether it has come again after a while, which closes the job's failed nodes."""
-        return self.first + PATIENCE_SECONDS <= self.last
+        return self.first + self.patience <= self.last
 
     def is_repeated_by(self, later: FailedBind) -> bool:
         """Whether the same has failed again. A driver that attaches devices fails each once, to have it replaced."""
@@ -72,8 +76,8 @@ class FailedBinds(ClockReader):
         super().__init__(clock)
         self._is_waiting = is_waiting
         self._by_job: dict[str, list[FailedBind]] = {}
-        self._latest: dict[str, dict[str, FailedBind]] | None = None
-        self._ends: list[float] | None = None
+        self._latest: dict[str, dict[str, list[FailedBind]]] | None = None
+        self._ends: list[tuple[float, FailedBind]] | None = None
 
     def __bool__(self) -> bool:
         return bool(self._by_job)
@@ -94,7 +98,7 @@ class FailedBinds(ClockReader):
         # A search for victims does not try failed nodes last. It would return to the others as soon as they open.
         if failed.has_lasted or (failed.is_dry_run and any(one.closed_until for one in known)):
             lasted = failed.last - min(one.first for one in kept)
-            until = failed.last + min(lasted, LONGEST_CLOSURE)
+            until = failed.last + min(max(lasted, SHORTEST_CLOSURE), LONGEST_CLOSURE)
             buys_from = _end_of_pause(kept)
             kept = [replace(one, closed_until=until, buys_from=buys_from) for one in kept]
         self._set(failed.job, kept)
@@ -132,8 +136,9 @@ class FailedBinds(ClockReader):
             self._latest = {}
             for one in sorted(chain.from_iterable(self._by_job.values()), key=lambda one: (one.last, one.uid)):
                 for name in () if one.is_gone else filter(None, (one.job, one.controller)):
-                    self._latest.setdefault(name, {})[one.node] = one
-        return list(filter(self._counts, self._latest.get(job_or_controller, {}).values()))
+                    self._latest.setdefault(name, {}).setdefault(one.node, []).append(one)
+        by_node = self._latest.get(job_or_controller, {}).values()
+        return list(filter(None, (next(filter(self._counts, reversed(some)), None) for some in by_node)))
 
     def is_closed(self, failed: FailedBind) -> bool:
         """Whether its node is closed to its job."""
@@ -148,9 +153,10 @@ class FailedBinds(ClockReader):
         """Return when the next node opens, or the next pause ends."""
         if self._ends is None:
             known = chain.from_iterable(self._by_job.values())
-            self._ends = sorted({end for one in known for end in (one.closed_until, one.buys_from)})
-        position = bisect_right(self._ends, self.now)
-        return self._ends[position] if position < len(self._ends) else None
+            ends = ((end, one) for one in known for end in (one.closed_until, one.buys_from) if end)
+            self._ends = sorted(ends, key=itemgetter(0))
+        later = self._ends[bisect_right(self._ends, self.now, key=itemgetter(0)) :]
+        return next((end for end, one in later if self._counts(one)), None)
 
     def _counts(self, failed: FailedBind) -> bool:
         return failed.last + REMEMBERED_SECONDS > self.now or self._is_waiting(failed.pod, failed.uid)

@@ -58,7 +58,8 @@ class NodeFailures:
 
     def bound(self, pod: Pod) -> None:
         """Take note that the pod has its node."""
-        self.binds.succeeded(self.job_of(pod), pod.metadata.uid, pod.spec.node_name)
+        if self.binds:
+            self.binds.succeeded(self.job_of(pod), pod.metadata.uid, pod.spec.node_name)
 
     def forget_node(self, name: str) -> None:
         """Give the next node of that name a fresh start."""

@@ -176,6 +176,9 @@ waits:
     - reasons: [NodeRejectsPods]
       says: ["kubelet keeps rejecting pods"]
       text: "Read the status of the [rejected pods](../use/failures.md#when-a-node-keeps-rejecting-pods), and repair or cordon the node."
+    - reasons: [BindsKeepFailing]
+      says: ["its binds keep failing"]
+      text: "Read the pod's Events `BindFailed`, and repair or cordon the [node](../use/failures.md#when-a-bind-fails)."
     - reasons: [NodeFaulty]
       says: ["faulty by the condition"]
       text: "Repair the [node](../use/failures.md#react-to-faults-that-a-node-reports), so that its monitor clears the condition."

@@ -9,8 +9,10 @@ from dra_builders.gpu_worlds import GPU_NAME, NOW, racks
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.events import DisruptionWrites
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.disruption import MarkNodeClaim
 from dra_scheduling.model.crds.bind_faults import NOBODY_EVICTED
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequestStatus
 from dra_scheduling.model.pods import Node, Pod, PodCondition
@@ -31,9 +33,13 @@ class BadNodes(RestartedWorld):
         super().__init__(world, SchedulerSettings(**settings), restart)
         self.bad, self.reason = set(bad.split()), reason
         self.tried, self.times, self.bought, self.evicted = [], [], [], []
+        self.disrupted = set()
 
     def run(self, seconds=0.0):
         found = super().run(seconds)
+        for steps in (one.disruption for one in found if one.disruption):
+            self.disrupted |= {step.claim.name for step in steps if isinstance(step, MarkNodeClaim)}
+            self.observe(DisruptionWrites(frozenset()))
         for order in (order for one in found for order in one.node_claims):
             self.bought.append(self.now - NOW)
             self.write_node_claim(order.claim)
@@ -219,6 +225,41 @@ def test_a_node_is_bought_and_the_failed_ones_stay_closed_while_it_comes(restart
     (bought,) = world.bought
     assert earliest <= bought <= latest
     assert max(world.times) < bought
+
+
+def launched_for_p(*names):
+    """The objects of empty nodes that were launched for the pod p."""
+    labels = {"type": "t", "zone": "z1", "pool": "default", "capacity": "on-demand"}
+    in_service = {"karpenter.sh/registered": "true", "karpenter.sh/initialized": "true"}
+    done = dict.fromkeys(("Launched", "Registered", "Initialized"), f"since {time_of(NOW)}")
+    claim = {"pods": ["p"], "is": labels, "types": ["t"], "conditions": done}
+    return {
+        "nodes": {name: {"has": {GPU_NAME: 1}, "labels": labels | in_service, "machine": name} for name in names},
+        "nodeclaims": {f"for-{name}": claim | {"node": name, "machine": name} for name in names},
+    }
+
+
+@pytest.mark.parametrize(("bad", "is_replaced"), [("a1", True), ("a1 a2", False)])
+def test_a_machine_that_fails_its_pod_is_replaced_unless_others_have_failed_too(bad, is_replaced):
+    pools = {"default": {"spec": {"disruption": {"consolidateAfter": "Never"}}}}
+    world = launched_for_p(*bad.split()) | SUPPLY | {"pools": pools, "pods": {"p": POD | {"by": "plugin"}}}
+    world = BadNodes(world, bad, plan=PlanSettings(), disruption_seconds=10.0)
+
+    world.play(120)
+
+    assert set(world.tried) == world.bad
+    assert (bool(world.bought), world.disrupted) == (is_replaced, {"for-a1"} if is_replaced else set())
+
+
+def test_a_member_whose_gang_is_half_bound_gets_its_node_before_the_gang_is_stale():
+    member = POD | {"by": "plugin", "group": "g"}
+    nodes = {name: {"has": {GPU_NAME: 1}} for name in ("a1", "a2")}
+    gang = {"groups": {"g": {"min": 2}}, "pods": {"p": member, "q": member | {"runs": "a2", "started": 0}}}
+    world = BadNodes({"nodes": nodes} | gang | SUPPLY, "a1", plan=PlanSettings())
+
+    world.play(120)
+
+    assert (len(world.bought), world.stranded) == (1, [])
 
 
 def beside_victims(free, full, bad, reason):
