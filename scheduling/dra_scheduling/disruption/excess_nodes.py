@@ -6,10 +6,14 @@ pods, and a cordon those of other schedulers.
 A pod can still get there if it names the node or tolerates the cordon, or if Karpenter launched the node, which is then
 not cordoned. Such a replacement is deleted once it is empty. Until then an old node of its NodePool keeps its taint, so
 that it runs empty.
+
+While the old nodes are drained, the hold stays for the pods that were waiting already. They would be first in line,
+and the limits allow the drained pods' successors no other node.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.candidates import still_replaced
 from dra_scheduling.disruption.do_not_disrupt import is_protected
@@ -19,10 +23,12 @@ from dra_scheduling.inventory.replacements import is_cordoned_by_us, is_to_go
 from dra_scheduling.jobs.gang_nodes import REPLACED, NodeHold
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.pods import Node
-from dra_scheduling.provisioning.nodepool_limits import is_in_exceeded_pool
+from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
+from dra_scheduling.provisioning.nodepool_limits import Limits, is_in_exceeded_pool
 
 ABOVE_ALL_PRIORITIES = 2**31
+DRAIN_SECONDS = 600.0
+"""For so long a replacement is kept for the successors: a budget may block a drain for ever."""
 
 
 def is_kept(claim: NodeClaim, node: Node) -> bool:
@@ -40,7 +46,30 @@ def excess_nodes(cluster: Cluster) -> Iterator[tuple[str, NodeHold]]:
         if not old or is_kept(claim, state.node):
             continue
         if not any(map(is_moved, pods_on(state.node.name))) and is_in_exceeded_pool(cluster, claim):
-            leaving = {one.status.node_name for one in claims.values() if is_to_go(one)} & cluster.nodes.keys()
-            moving = (pod.metadata.uid for node in leaving for pod in pods_on(node))
-            passing = frozenset((*moving, *(one.uid for one in nominees_of(claim))))
-            yield state.node.name, NodeHold(JobKey("", old[0], REPLACED), ABOVE_ALL_PRIORITIES, passing)
+            yield state.node.name, _hold(cluster, claim, old[0])
+
+
+def awaiting_successors(cluster: Cluster, now: float) -> Iterator[tuple[str, NodeHold]]:
+    """Yield the same while their old nodes are drained. Pods pass that were created since that began."""
+    inventory = cluster.inventory
+    for claim in inventory.replacements.values():
+        old = [inventory.claims[name] for name in sorted(still_replaced(cluster, claim))]
+        if not old or not all(one.metadata.is_deleting for one in old) or is_to_go(claim):
+            continue
+        state, template = cluster.node_of(claim), inventory.template(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
+        begun = min(seconds_of(one.metadata.deletion_timestamp) for one in old)
+        if state is None or template is None or now >= begun + DRAIN_SECONDS:
+            continue
+        if Limits(cluster).exceeded_by(template, inventory.claims.values()):
+            unbound = (pod.metadata for pod in cluster.placements.unbound.values())
+            younger = (one.uid for one in unbound if seconds_of(one.creation_timestamp) >= begun)
+            yield state.node.name, _hold(cluster, claim, old[0].name, younger)
+
+
+def _hold(cluster: Cluster, replacement: NodeClaim, replaced: str, passing: Iterable[str] = ()) -> NodeHold:
+    leaving = {
+        one.status.node_name for one in cluster.inventory.claims.values() if is_to_go(one)
+    } & cluster.nodes.keys()
+    moving = (pod.metadata.uid for node in leaving for pod in cluster.placements.pods_on(node))
+    uids = frozenset((*passing, *moving, *(one.uid for one in nominees_of(replacement))))
+    return NodeHold(JobKey("", replaced, REPLACED), ABOVE_ALL_PRIORITIES, uids)

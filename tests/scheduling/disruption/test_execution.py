@@ -7,6 +7,7 @@ from dra_cases import fleet as fleets
 from dra_cases.fleet import DRIVER, NOW, Fleet
 from dra_cases.fleet_steps import Api, bring_up, replacements
 from dra_loop.decide_pods import decide_pods
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.nodes.gang_batches import node_holds
 from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.disruption import (
@@ -27,6 +28,7 @@ from dra_scheduling.fit.plugins.node_unschedulable import UNSCHEDULABLE
 from dra_scheduling.inventory.replacements import CORDONED, OVER_LIMITS
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import DeviceID, ObjectKey
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.provisioning import plan
 from dra_scheduling.state.assignments import Assignment
@@ -167,10 +169,10 @@ def test_an_unused_replacement_over_the_limit_goes_when_its_node_stays() -> None
     assert api.taken[3:] == ["give up pool/a", f"close {new}", f"remove pool/{new}", "reopen a"]
 
 
-def attempt(api: Api, name: str):
+def attempt(api: Api, name: str, now: float = 0.0):
     """Return the outcome of a pending pod, with the nodes held as the loop holds them."""
     cluster = api.fleet.cluster
-    cluster.gang_nodes.update(node_holds(cluster, (), {}, 0.0))
+    cluster.gang_nodes.update(node_holds(cluster, (), {}, now))
     return decide_pods(cluster, [cluster.pod(ObjectKey("default", name))]).outcomes[0]
 
 
@@ -182,6 +184,39 @@ def test_no_pod_is_placed_on_a_replacement_over_the_limit_so_that_it_can_go() ->
     api.settle()
 
     assert api.taken[3:] == ["give up pool/a", f"close {new}", f"remove pool/{new}", "reopen a"]
+
+
+def drained(limit: int) -> Api:
+    """The old NodeClaim is being deleted and its pod is gone, while another pod has been waiting for a GPU."""
+    api = oversized()
+    api.fleet.pool("pool", spec={"limits": {"nodes": str(limit)}})
+    api.take(api.begin())
+    api.settle()
+    bring_up(api)
+    api.fleet.pod("waiting", "", gpus=1)
+    old = api.fleet.claim_of("a")
+    api.fleet.cluster.apply(replace(old, metadata=replace(old.metadata, deletion_timestamp=NOW)))
+    api.fleet.cluster.remove(Pod, ObjectKey("default", "one"))
+    return api
+
+
+def test_a_pod_that_waits_for_the_limits_leaves_the_replacement_to_the_drained_pods_successor() -> None:
+    api, now = drained(limit=1), seconds_of(NOW) + 5
+
+    assert "its NodePool is over its limits" in attempt(api, "waiting", now).message
+    api.fleet.pod("successor", "", gpus=1, born=NOW)
+    assert isinstance(attempt(api, "successor", now), Assignment)
+
+
+@pytest.mark.parametrize(("limit", "seconds", "is_gone"), [(1, 600, False), (1, 5, True), (2, 5, False)])
+def test_it_gets_that_room_after_a_while_or_at_once_if_the_successor_can_get_a_node(
+    limit: int, seconds: int, *, is_gone: bool
+) -> None:
+    api = drained(limit)
+    if is_gone:
+        api.fleet.remove_node(api.fleet.claim_of("a"))
+
+    assert isinstance(attempt(api, "waiting", seconds_of(NOW) + seconds), Assignment)
 
 
 @pytest.mark.parametrize("limit", [1, 2])

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.nodes.batch_window import PlanBatch
-from dra_scheduling.disruption.excess_nodes import excess_nodes
+from dra_scheduling.disruption.excess_nodes import awaiting_successors, excess_nodes
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.jobs.gang_nodes import NodeHold
 from dra_scheduling.model.pods import Pod
@@ -74,7 +74,7 @@ def node_holds(
 
     The replacements that exceed the limits of their NodePools are held, too.
     """
-    holds = dict(excess_nodes(cluster))
+    holds = dict((*excess_nodes(cluster), *awaiting_successors(cluster, now)))
     for job in sorted(gangs_of(cluster, planned), key=lambda job: job.rank) if any(cluster.jobs) else ():
         members = pending_members(cluster, job)
         is_waiting = any(awaits_node(cluster, pod, not_before, now) for pod in members)
