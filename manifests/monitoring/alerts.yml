@@ -10,12 +10,19 @@ groups:
     annotations:
       summary: No replica leads the role {{ $labels.role }}, so its work is not done. See /readyz of its pods.
   - alert: DraSchedulerPodsWait
-    expr: sum by (reason) (dra_scheduler_pending_pods{reason!="Nominated"}) > 0
+    expr: sum by (reason) (dra_scheduler_pending_pods) > 0
     for: 60m
     labels:
       severity: info
     annotations:
       summary: 'Pods have been pending for an hour: {{ $labels.reason }}. dra explain pod NAME says more.'
+  - alert: DraSchedulerNodesAreStuck
+    expr: max by (awaited) (dra_scheduler_overdue_nodeclaims) > 0 or sum by (awaited) (increase(dra_scheduler_nodeclaim_timeouts_total[1h])) > 0
+    for: 0m
+    labels:
+      severity: warning
+    annotations:
+      summary: 'NodeClaims have waited in vain: {{ $labels.awaited }}. dra doctor and their Events say more.'
   - alert: DraSchedulerQuotaNotKept
     expr: max by (queue, cause) (dra_scheduler_queue_waiting_within_quota{cause!="QueuePaused"}) > 0
     for: 10m

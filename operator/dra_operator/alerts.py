@@ -34,10 +34,18 @@ ALERTS = (
     ),
     Alert(
         name="DraSchedulerPodsWait",
-        condition='sum by (reason) (%pending_pods{reason!="Nominated"}) > 0',
+        condition="sum by (reason) (%pending_pods) > 0",
         minutes=60,
         severity="info",
         summary="Pods have been pending for an hour: {{ $labels.reason }}. dra explain pod NAME says more.",
+    ),
+    Alert(
+        name="DraSchedulerNodesAreStuck",
+        condition="max by (awaited) (%overdue_nodeclaims) > 0"
+        " or sum by (awaited) (increase(%nodeclaim_timeouts_total[1h])) > 0",
+        minutes=0,
+        severity="warning",
+        summary="NodeClaims have waited in vain: {{ $labels.awaited }}. dra doctor and their Events say more.",
     ),
     Alert(
         name="DraSchedulerQuotaNotKept",

@@ -12,7 +12,8 @@ from dra_docs import ROOT, blocks, code_spans
 from dra_scheduling.model.claims import EXTENDED_CLAIM_ANNOTATION
 from dra_scheduling.model.pods import INITIALIZED_LABEL
 from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT
-from dra_scheduling.nodeclaims.initialization import EMPTY, NOT_PUBLISHED, TIMEOUT
+from dra_scheduling.nodeclaims.initialization import EMPTY, NOT_PUBLISHED
+from dra_scheduling.waits import WaitKind
 
 PAGE = "docs/start/bind-and-gate.md"
 
@@ -38,6 +39,13 @@ def test_an_object_is_an_excerpt_of_what_its_command_prints(
 
 
 def test_the_names_are_those_of_the_code() -> None:
-    names = {EXTENDED_CLAIM_ANNOTATION, f"{INITIALIZED_LABEL}=true", DRIVERS_TAINT, EMPTY, NOT_PUBLISHED, TIMEOUT}
+    names = {
+        EXTENDED_CLAIM_ANNOTATION,
+        f"{INITIALIZED_LABEL}=true",
+        DRIVERS_TAINT,
+        EMPTY,
+        NOT_PUBLISHED,
+        WaitKind.DRA_DRIVER.rule.reason,
+    }
 
     assert names - code_spans(PAGE) == set()

@@ -39,6 +39,10 @@ ours:
       - {key: dra-scheduler.dev/drivers-not-ready, effect: NoSchedule}
       - {key: nvidia.com/gpu, effect: NoSchedule}
   left: [nvidia.com/gpu]
+given-up:
+  annotations: {dra-scheduler.dev/given-up: cordoned, dra-scheduler.dev/lacked-devices: "true"}
+  spec: {unschedulable: true}
+  left: []
 karpenters:
   finalizers: [karpenter.sh/termination]
   spec: {taints: *taints}

@@ -20,6 +20,7 @@ def test_a_new_process_has_a_zero_for_each_known_reason():
         'disruptions_total{reason="Underutilized"}',
         'nodeclaims_written_total{result="created"}',
         'nodeclaim_steps_total{step="Evict"}',
+        'nodeclaim_timeouts_total{awaited="StartupTaint"}',
         'background_searches_total{result="refused"}',
     ]
 

@@ -112,6 +112,15 @@ def age_text(since: str, now: str, *, is_rounded: bool = False) -> str:
     return f"{(max(seconds, 0) + is_rounded * unit[0] // 2) // unit[0]}{unit[1]}"
 
 
+def setup_remark(claim: NodeClaim, now: str) -> str:
+    """Return a clause on what the NodeClaim's registered node lacks, and since when; nothing if it does not say."""
+    said = claim.condition(INITIALIZED)
+    if said is None or said.is_true or not said.message or not claim.holds(REGISTERED):
+        return ""
+    age = age_text(claim.since(REGISTERED), now)
+    return f", whose node joined{f' {age} ago' if age else ''} and is not set up: {said.message}"
+
+
 def phase_of(claim: NodeClaim) -> str:
     """Return the last step that the NodeClaim has reached, or that it has failed or is being deleted."""
     if claim.metadata.is_deleting:

@@ -31,6 +31,12 @@ UNREGISTERED_TAINT = Taint(key="karpenter.sh/unregistered", effect="NoExecute")
 DISRUPTED_TAINT = Taint(key="karpenter.sh/disrupted", effect="NoSchedule")
 DRIVERS_TAINT = "dra-scheduler.dev/drivers-not-ready"
 """The key of a start-up taint that is taken off a node once its DRA drivers have published."""
+DO_NOT_SYNC_TAINTS = "karpenter.sh/do-not-sync-taints"
+"""A label by which a node says that it has registered with its NodeClaim's taints, so that none is to be added."""
+GIVEN_UP = "dra-scheduler.dev/given-up"
+"""On the node of a NodeClaim of Karpenter that has missed its deadline, and stays for its jobs. No pod waits for it."""
+LACKED_DEVICES = "dra-scheduler.dev/lacked-devices"
+"""On the node of a NodeClaim of Karpenter: its missing devices were counted as a failure, which it may take back."""
 
 
 def is_own(claim: NodeClaim) -> bool:

@@ -5,7 +5,10 @@ InstanceType before the NodeClaim is deleted.
 
 A NodeClaim that Karpenter deletes while the role `nodeclaims` is down backs off nothing; the next one does. If two
 active replicas overlap and each writes a NodeClaim for the same pods, Karpenter launches both, and later removes the
-empty node. NodeClaims that Karpenter planned are never deleted: after the gate's deadline their taint stays.
+empty node.
+
+Karpenter never removes a node that is not initialized, and counts on its room for ever. So a NodeClaim that it has
+planned itself is deleted too, but only after the longest time, and for a pod of ours that it keeps from another node.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -16,19 +19,35 @@ from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster.karpenter_initialization import awaited_resources
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
-from dra_scheduling.inventory.delegation import REQUESTED_RESOURCES, listed_in
+from dra_scheduling.inventory.delegation import REQUESTED_RESOURCES, is_delegated, listed_in
 from dra_scheduling.inventory.nodepool_templates import required
+from dra_scheduling.inventory.replacements import CORDONED
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.crds.instancetypes import FailedOffering, Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.pods import INITIALIZED_LABEL, Node, Pod
+from dra_scheduling.model.pods import INITIALIZED_LABEL, Node
 from dra_scheduling.nodeclaims import launch_failures
-from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, INITIALIZED, LAUNCHED, REGISTERED
-from dra_scheduling.nodeclaims.initialization import TIMEOUT, gate_reason
+from dra_scheduling.nodeclaims.conditions import (
+    DRIVERS_TAINT,
+    GIVEN_UP,
+    INITIALIZED,
+    LACKED_DEVICES,
+    LAUNCHED,
+    REGISTERED,
+)
+from dra_scheduling.nodeclaims.initialization import Unmet, first_unmet, gate_reason, missing_resource
 from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT, MISSING, REASONS, REGISTRATION_TIMEOUT, TEXTS
-from dra_scheduling.nodeclaims.lifecycle import COUNTING_SECONDS, Deadlines, NodeClaimSituation, gate_begins
+from dra_scheduling.nodeclaims.lifecycle import (
+    COUNTING_SECONDS,
+    NodeClaimSituation,
+    booted_step,
+    complete_step,
+    gate_begins,
+    incomplete_step,
+)
+from dra_scheduling.nodeclaims.running_jobs import is_occupant
 from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, ChangeType, Delete, Notice, Step, Wait
-from dra_scheduling.nodeclaims.termination import is_tied_to_node
+from dra_scheduling.waits import WaitKind
 
 KARPENTER_REGISTRATION_SECONDS = 900.0
 """So long after its creation Karpenter deletes a NodeClaim without a node."""
@@ -54,13 +73,13 @@ def gate_step(at: NodeClaimSituation) -> Step:
     if not removed:
         return Wait()
     missing = _missing(at, node)
-    if not missing:
+    if missing is None:
         return ChangeNode(name=node.name, uid=node.metadata.uid, removed=removed)
     deadline = gate_begins(at.claim, node) + at.deadlines.gate
     if not at.is_over(deadline):
         return Wait(until=time_of(deadline))
-    # Whether the node is to be replaced is for its owner to say.
-    return Wait(notices=(Notice(reason=TIMEOUT, message=f"{missing}: taint {DRIVERS_TAINT} stays on {node.name}"),))
+    message = f"{missing.message}: taint {DRIVERS_TAINT} stays on {node.name}"
+    return Wait(notices=(Notice(reason=missing.awaited.rule.reason, message=message),))
 
 
 def delegated_step(at: NodeClaimSituation, allowed: Iterable[InstanceType]) -> Step:
@@ -75,27 +94,64 @@ def delegated_step(at: NodeClaimSituation, allowed: Iterable[InstanceType]) -> S
         return _unregistered(at)
     if claim.metadata.is_deleting or len(at.nodes) != 1:
         return Wait()
-    node = at.nodes[0]
-    deadline = gate_begins(claim, node) + at.deadlines.gate
-    is_gated = node.is_being_set_up and any(one.key == DRIVERS_TAINT for one in node.spec.taints)
-    if is_gated and at.is_over(deadline) and (missing := _missing(at, node)):
-        # Karpenter never removes a node that is not initialized.
-        message = f"{missing}, {at.deadlines.gate:g} s after the node was there"
-        return at.counted(Failure.DEVICES, deadline) or _deleted(TIMEOUT, message)
     step = gate_step(at)
-    return (_outcome(at, node) if isinstance(step, Wait) else None) or step
+    if not isinstance(step, Wait):
+        return step
+    overdue = overdue_step(at)
+    return overdue.then(_outcome(at, at.nodes[0])) if isinstance(overdue, Wait) else overdue
 
 
-def _missing(at: NodeClaimSituation, node: Node) -> str:
-    """Return in words what keeps the gate closed, nothing if it may open."""
+def karpenter_unmet(at: NodeClaimSituation, node: Node) -> Unmet | None:
+    """Return the first thing that keeps pods off a node of Karpenter, None where nothing does."""
+    if not node.is_being_set_up:
+        return None
+    unmet = first_unmet(at.claim, node, (), at.slices)
+    # Where DRA serves the resource, Karpenter waits for it although pods can run.
+    if unmet is not None and not (unmet.awaited is WaitKind.DEVICE_PLUGIN and _has_dra_devices(at, node)):
+        return unmet
+    return _missing(at, node) if any(one.key == DRIVERS_TAINT for one in node.spec.taints) else None
+
+
+def overdue_step(at: NodeClaimSituation) -> Step:
+    """Return what the deadline means for a registered NodeClaim of Karpenter with its node."""
+    claim, node = at.claim, at.nodes[0]
+    meta, unmet, is_ours = node.metadata, karpenter_unmet(at, node), is_delegated(claim)
+    mark = meta.annotations.get(GIVEN_UP)
+    if unmet is None:
+        restored = ChangeNode(name=meta.name, uid=meta.uid, annotations={GIVEN_UP: None}, uncordons=mark == CORDONED)
+        return Wait() if mark is None else restored
+    deadline = at.deadlines.of_setup(claim, node, unmet.awaited if is_ours else WaitKind.KARPENTERS_NODE)
+    if not at.is_over(deadline.time):
+        return Wait(until=time_of(deadline.time))
+    if not (is_ours or mark or at.is_needed()):
+        return at.next_review
+    if is_ours and not mark and (counted := at.counted(launch_failures.failure_at(unmet.awaited), deadline.time)):
+        return counted
+    if not at.has_jobs:
+        return Delete(notices=(deadline.notice(unmet.awaited, unmet.message),))
+    # Only a cordon tells Karpenter to launch another node, and lets the node's daemons be repaired.
+    cordons = not (is_ours or node.spec.unschedulable)
+    marking = ChangeNode(
+        name=meta.name,
+        uid=meta.uid,
+        annotations={GIVEN_UP: CORDONED if cordons else "true"},
+        resource_version=meta.resource_version,
+        cordons=cordons,
+        notices=(deadline.notice(unmet.awaited, unmet.message, is_kept=True),),
+    )
+    return at.next_review if mark else marking
+
+
+def _has_dra_devices(at: NodeClaimSituation, node: Node) -> bool:
+    return any(gate_reason((driver,), node.name, at.slices) is None for driver in at.slices.drivers(node.name))
+
+
+def _missing(at: NodeClaimSituation, node: Node) -> Unmet | None:
+    """Return what keeps the gate closed, None if it may open."""
     closed = gate_reason(at.drivers, node.name, at.slices)
     if closed is not None:
-        return closed.message
-    for name in listed_in(at.claim, REQUESTED_RESOURCES) if at.deadlines.gate > 0 else ():
-        offered = node.status.allocatable.get(name)
-        if offered is None or offered.is_zero():
-            return f'node {node.name} offers no "{name}"'
-    return ""
+        return Unmet(reason=closed.reason, message=closed.message, awaited=WaitKind.DRA_DRIVER)
+    return missing_resource(listed_in(at.claim, REQUESTED_RESOURCES), node) if at.deadlines.gate > 0 else None
 
 
 def _unlaunched(at: NodeClaimSituation, allowed: Iterable[InstanceType]) -> Step:
@@ -165,42 +221,47 @@ def _deleted(reason: str, message: str) -> Delete:
     return Delete(notices=(Notice(reason=reason, message=message, is_for_pods=True),))
 
 
-def _outcome(at: NodeClaimSituation, node: Node) -> ChangeType | None:
+def _outcome(at: NodeClaimSituation, node: Node) -> Step:
     """Return what a node that has come up changes in the failures of its type."""
-    if at.instance_type is None:
-        return None
-    found = [
-        launch_failures.succeeded(at.instance_type, at.claim, one) for one in (Failure.LAUNCH, Failure.REGISTRATION)
-    ]
-    if at.claim.holds(INITIALIZED) and not _missing(at, node):
-        said = launch_failures.compared(at.drivers, at.expanded, node.name, at.slices)
-        if said is not None and said.reason == MISSING:
-            found.append(at.counted(Failure.DEVICES, seconds_of(at.claim.since(INITIALIZED))))
-        elif said is not None:
-            found.append(launch_failures.succeeded(at.instance_type, at.claim, Failure.DEVICES))
-    return next(filter(None, found), None)
+    if booted := booted_step(at, node):
+        return booted
+    if at.instance_type is None or not at.claim.holds(INITIALIZED) or _missing(at, node):
+        return Wait()
+    said = launch_failures.compared(at.drivers, at.expanded, node.name, at.slices)
+    has_lacked = LACKED_DEVICES in node.metadata.annotations
+    noted = ChangeNode(
+        name=node.name, uid=node.metadata.uid, annotations={LACKED_DEVICES: None if has_lacked else "true"}
+    )
+    if said is not None and said.reason == MISSING:
+        counted = at.counted(Failure.DEVICES, seconds_of(at.claim.since(INITIALIZED)))
+        is_news = not has_lacked and launch_failures.is_counted(at.instance_type, at.claim, Failure.DEVICES)
+        return counted or (noted if is_news else incomplete_step(at, said.message))
+    if has_lacked:
+        return launch_failures.taken_back(at.instance_type, at.claim) or noted
+    # More devices than promised, or other binding conditions, are no failure.
+    return complete_step(at, node, said and replace(said, status="True"))
 
 
-def finishing_step(at: NodeClaimSituation, pods: Iterable[Pod], *, was_used: bool) -> Step | None:
+def finishing_step(at: NodeClaimSituation, *, was_used: bool) -> Step | None:
     """Return the next write that initializes an empty node whose extended resource DRA serves; None for other nodes.
 
     Karpenter never removes a node that is not initialized. Finished earlier, the node would seem to lack the resource:
     Karpenter would launch another one for its pending pods, or try to replace it.
 
-    `pods` are those on the node. `was_used` says that a pod has had the resource on it. Otherwise a device plugin may
-    still come, or the rest of a gang, so the node is left as it is until the gate's deadline.
+    `was_used` says that a pod has had the resource on it. Otherwise a device plugin may still come, or the rest of a
+    gang, so the node is left as it is until the gate's deadline.
     """
     claim, node = at.claim, at.nodes[0]
     said = claim.condition(INITIALIZED)
     if said is not None and said.reason == SERVED_BY_DRA and node.is_being_set_up:
         return ChangeNode(name=node.name, uid=node.metadata.uid, labels={INITIALIZED_LABEL: "true"})
     awaited = awaited_resources(claim, node)
-    if not awaited or not all(pod.is_finished or is_tied_to_node(pod) for pod in pods):
+    if not awaited or any(map(is_occupant, at.pods())):
         return None
     if not was_used:
-        if all(gate_reason((driver,), node.name, at.slices) for driver in at.slices.drivers(node.name)):
+        if not _has_dra_devices(at, node):
             return None
-        deadline = gate_begins(claim, node) + (at.deadlines.gate or Deadlines().gate)
+        deadline = gate_begins(claim, node) + at.deadlines.agents
         if not at.is_over(deadline):
             return Wait(until=time_of(deadline))
     message = f"node {node.name} is empty, and has DRA devices instead of {', '.join(awaited)} in allocatable"

@@ -12,15 +12,18 @@ from collections.abc import Iterable
 
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
+from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL, Expanded
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.instancetypes import FailedOffering, Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import Device
 from dra_scheduling.nodeclaims.conditions import DEVICES_AS_PROMISED, INITIALIZED, LAUNCHED, REGISTERED
-from dra_scheduling.nodeclaims.initialization import published_devices
+from dra_scheduling.nodeclaims.initialization import SETUP_TIMEOUTS, published_devices
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
 from dra_scheduling.nodeclaims.steps import ChangeType, Notice
+from dra_scheduling.waits import WaitKind
 
 MISSING = "DevicesMissing"
 UNEXPECTED = "DevicesUnexpected"
@@ -31,8 +34,8 @@ MOST_NAMED = 5
 FIRST_PAUSE = 300.0
 LONGEST_PAUSE = 6 * 3600.0
 FAILURES_FOR_WHOLE_TYPE = 3
-LAUNCH_TIMEOUT = "LaunchTimeout"
-REGISTRATION_TIMEOUT = "RegistrationTimeout"
+LAUNCH_TIMEOUT = WaitKind.LAUNCH.rule.reason
+REGISTRATION_TIMEOUT = WaitKind.REGISTRATION.rule.reason
 NOT_LOOKED_AT = "AwaitingReconciliation"
 """Karpenter's reason for a condition of which it knows nothing yet."""
 LONGEST_ANSWER = 400
@@ -43,11 +46,24 @@ REASONS = {
 }
 TEXTS = {
     Failure.LAUNCH: "was not launched: its type is not used",
-    Failure.REGISTRATION: "did not become a node: its type is not used",
+    Failure.REGISTRATION: "did not become a usable node: its type is not used",
     Failure.DEVICES: "came up without its devices: its type is not used for pods with devices",
 }
 PROOFS = {Failure.LAUNCH: LAUNCHED, Failure.REGISTRATION: REGISTERED, Failure.DEVICES: INITIALIZED}
 """What a NodeClaim says whose machine has not failed."""
+OF_ALL_PODS = frozenset({WaitKind.READY_NODE, WaitKind.STARTUP_TAINT})
+"""A node that waits for these in vain is of as little use as none, also to pods without devices."""
+
+
+def failure_at(awaited: WaitKind | None) -> Failure:
+    """Return how it is counted that a registered node has waited for this in vain."""
+    return Failure.REGISTRATION if awaited in OF_ALL_PODS else Failure.DEVICES
+
+
+def setup_failure(claim: NodeClaim) -> Failure | None:
+    """Return what the NodeClaim's node has failed at, if it is to be deleted for not being initialized."""
+    said = claim.condition(INITIALIZED)
+    return failure_at(SETUP_TIMEOUTS.get(said.reason)) if said is not None and said.status == "False" else None
 
 
 def compared(drivers: tuple[str, ...], expanded: Expanded | None, node: str, slices: NodeSlices) -> Condition | None:
@@ -67,6 +83,15 @@ def compared(drivers: tuple[str, ...], expanded: Expanded | None, node: str, sli
     text = f"InstanceType {expanded.name} does not match: the node is {' and '.join(parts)}"
     first = next(reason for reason, names in wrong.items() if names)
     return Condition(type=DEVICES_AS_PROMISED, status="False", reason=first, message=text)
+
+
+def shortfall(claim: NodeClaim, node: Node) -> str:
+    """Return in words of which requested resource a device plugin offers too little, nothing if of none."""
+    for name, wanted in sorted(claim.spec.resources.requests.items()):
+        offered = node.status.allocatable.get(name)
+        if is_extended_name(name) and offered is not None and offered < wanted:
+            return f'node {node.name} offers {offered} of {wanted} "{name}"'
+    return ""
 
 
 def _promised(expanded: Expanded, driver: str) -> dict[str, Device]:
@@ -94,13 +119,14 @@ def has_failed(claim: NodeClaim, failure: Failure) -> bool:
         # Where no provider has chosen an offering, none is to blame.
         launched = claim.condition(LAUNCHED)
         return launched is not None and launched.status == "False" and _offering_of(claim) is not None
+    if setup_failure(claim) is failure:
+        return True
     if failure is Failure.REGISTRATION:
         # Others say `False` of a registration that may still succeed.
         registered = claim.condition(REGISTERED)
         return registered is not None and registered.status == "False" and registered.reason == REGISTRATION_TIMEOUT
-    initialized, said = claim.condition(INITIALIZED), claim.condition(DEVICES_AS_PROMISED)
-    is_late = initialized is not None and initialized.status == "False"
-    return is_late or (said is not None and said.status == "False" and said.reason == MISSING)
+    said = claim.condition(DEVICES_AS_PROMISED)
+    return said is not None and said.status == "False" and said.reason == MISSING
 
 
 def is_counted(instance_type: InstanceType, claim: NodeClaim, failure: Failure) -> bool:
@@ -135,8 +161,10 @@ def succeeded(instance_type: InstanceType, claim: NodeClaim, failure: Failure) -
     failures, until = instance_type.status.row(failure)
     if not failures or not claim.holds(PROOFS[failure]):
         return None
+    # A node that was given up, and has been set up after all, has registered before its own failure.
+    latest = claim.since(INITIALIZED if claim.holds(INITIALIZED) else PROOFS[failure])
     # The last machines that a cloud had may come up after it has refused the next one.
-    since = claim.metadata.creation_timestamp if failure is Failure.LAUNCH else claim.since(PROOFS[failure])
+    since = claim.metadata.creation_timestamp if failure is Failure.LAUNCH else latest
     if seconds_of(since) <= _last_failure(instance_type, failure):
         return None
     if _is_covered(instance_type, claim, failure):
@@ -146,6 +174,13 @@ def succeeded(instance_type: InstanceType, claim: NodeClaim, failure: Failure) -
     return ChangeType(
         name=instance_type.name, failure=failure, failures=0, retry_after=until, offerings=offerings, message=message
     )
+
+
+def taken_back(instance_type: InstanceType, claim: NodeClaim) -> ChangeType | None:
+    """Return the end of the type's failures for a node whose missing devices have come, None if none is its own."""
+    if not is_counted(instance_type, claim, Failure.DEVICES):
+        return None
+    return ChangeType(name=instance_type.name, failure=Failure.DEVICES, failures=0, retry_after="")
 
 
 def in_offerings(offerings: Iterable[FailedOffering]) -> str:

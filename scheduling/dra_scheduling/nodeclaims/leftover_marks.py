@@ -7,7 +7,14 @@ from typing import Any
 
 from dra_scheduling.inventory.replacements import CORDONED, OVER_LIMITS
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, DRIVERS_TAINT, TERMINATION, is_own
+from dra_scheduling.nodeclaims.conditions import (
+    DISRUPTED_TAINT,
+    DRIVERS_TAINT,
+    GIVEN_UP,
+    LACKED_DEVICES,
+    TERMINATION,
+    is_own,
+)
 from dra_scheduling.nodeclaims.node_marks import mark_changes
 
 
@@ -17,8 +24,10 @@ def unmarking_patch(node: dict[str, Any], claim: NodeClaim | None = None) -> dic
     annotations = meta.get("annotations") or {}
     changes = mark_changes(annotations, claim, is_held=False, is_protected=False)
     spec: dict[str, Any] = {}
-    if annotations.get(OVER_LIMITS) == CORDONED:
-        changes[OVER_LIMITS] = spec["unschedulable"] = None
+    changes |= dict.fromkeys(annotations.keys() & {GIVEN_UP, LACKED_DEVICES})
+    for cause in (OVER_LIMITS, GIVEN_UP):
+        if annotations.get(cause) == CORDONED:
+            changes[cause] = spec["unschedulable"] = None
     # Karpenter has the same taint, but only it puts a finalizer on its nodes.
     is_ours = TERMINATION not in (meta.get("finalizers") or ()) if claim is None else is_own(claim)
     keys = {DRIVERS_TAINT, DISRUPTED_TAINT.key} if is_ours else {DRIVERS_TAINT}

@@ -2,6 +2,7 @@
 
 import msgspec
 
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.instancetypes import FailedOffering, Failure
 from dra_scheduling.model.crds.nodeclaims import NodeClaimStatus
@@ -27,6 +28,13 @@ class Wait(msgspec.Struct, frozen=True, kw_only=True):
     until: str = ""
     notices: tuple[Notice, ...] = ()
 
+    def then(self, other: Step) -> Step:
+        """Return the other step if it writes. Of two waits, the earlier end and the notices of both count."""
+        if not isinstance(other, Wait):
+            return other
+        until = min(filter(None, (self.until, other.until)), key=seconds_of, default="")
+        return Wait(until=until, notices=(*self.notices, *other.notices))
+
 
 class ChangeNode(msgspec.Struct, frozen=True, kw_only=True):
     """The step that sets a node's labels, owner and taints. Of removed taints only key and effect count."""
@@ -44,6 +52,7 @@ class ChangeNode(msgspec.Struct, frozen=True, kw_only=True):
     added: tuple[Taint, ...] = ()
     removed: tuple[Taint, ...] = ()
     cordons: bool = False
+    uncordons: bool = False
     notices: tuple[Notice, ...] = ()
 
 

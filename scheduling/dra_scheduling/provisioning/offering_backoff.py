@@ -23,7 +23,11 @@ REASONS = {
     Failure.DEVICES: "DevicesNotPublished",
 }
 """The messages for pods, the worst first."""
-DEEDS = {Failure.LAUNCH: "launch", Failure.REGISTRATION: "register as nodes", Failure.DEVICES: "publish their devices"}
+DEEDS = {
+    Failure.LAUNCH: "launch",
+    Failure.REGISTRATION: "become usable nodes",
+    Failure.DEVICES: "publish their devices",
+}
 
 
 class TypeBackoff(msgspec.Struct, frozen=True, kw_only=True):

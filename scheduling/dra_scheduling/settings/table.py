@@ -27,6 +27,7 @@ from dra_scheduling.victims.settings import (
     EvictionMode,
     Prefer,
 )
+from dra_scheduling.waits import WaitKind
 
 DEFAULT_RESERVATION_SECONDS = 900.0
 
@@ -279,11 +280,16 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     republish_timeout_seconds: Annotated[
         float,
         duration("Plan no node in place of a Ready node that lost its ResourceSlices for this long.", 0, 3_600),
-    ] = 180.0
+    ] = WaitKind.REPUBLISHED_SLICES.seconds
     gate_timeout_seconds: Annotated[
         float,
-        duration("Give the DRA drivers of a new node this long to publish. 0: do not wait for them.", 0, 86_400),
-    ] = 900.0
+        duration(
+            "Give a new node that is ready this long to lose its startup taints and to offer its devices. "
+            "0: do not wait for DRA drivers, and use the default for the rest.",
+            0,
+            86_400,
+        ),
+    ] = WaitKind.DRA_DRIVER.seconds
     disruption: Annotated[
         bool,
         described("Remove nodes when empty, underutilized, drifted or expired, within disruption budgets."),

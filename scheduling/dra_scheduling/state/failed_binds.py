@@ -20,6 +20,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bind_faults import BindFault
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.state.cluster_clock import ClockReader, ClusterClock
+from dra_scheduling.waits import WaitKind
 
 REMEMBERED_SECONDS = 2_160.0
 MOST_REMEMBERED = 64
@@ -28,7 +29,7 @@ PATIENCE_SECONDS = 60.0
 """A shorter trouble closes no node."""
 STRANDED_PATIENCE_SECONDS = 10.0
 """The same for a gang whose other members are bound. They are evicted as stale unless it finds room soon."""
-SHORTEST_CLOSURE, LONGEST_CLOSURE = 30.0, 300.0
+SHORTEST_CLOSURE, LONGEST_CLOSURE = 30.0, WaitKind.FAILING_NODES.seconds
 """Nodes are closed for as long as the failures have lasted. That takes the place of the pod's back-off."""
 FIRST_PURCHASE_PAUSE, LONGEST_PURCHASE_PAUSE = 600.0, 3_600.0
 """A job that fails on several nodes may be the cause itself. The pause doubles with each NodePool's node among them."""

@@ -44,7 +44,7 @@ def findings(mode, world, karpenter=DEFAULTS, daemons=(), policies=()):
         *of_program(state, karpenter, settings.nodeclaims),
         *of_pools(state, settings.nodeclaims),
         *of_gate(state, settings.nodeclaims, daemons, gates=gates, policies=policies),
-        *of_nodes(state, settings, 4e9, gates=gates),
+        *of_nodes(state, gates=gates),
     )
     return [f"{one.status}: {one.message}" for one in found if one.status != "ok"]
 
@@ -76,7 +76,7 @@ FULL = their_pool(
         ),
         ("gate", WAITING | PUBLISHED, [SKIPS, "note: Karpenter waits for a resource that DRA serves.* k;"]),
         ("plan", WAITING | PUBLISHED, [SKIPS, "warning: Karpenter waits .* nor remove it"]),
-        ("gate", WAITING, [SKIPS, r"warning: NodeClaim k \(ResourceNotRegistered\) is not initialized"]),
+        ("gate", WAITING, [SKIPS]),
     ],
 )
 def test_doctor_names_what_leaves_pods_without_nodes(mode, world, said):

@@ -1,9 +1,13 @@
 """What people do to nodes that are on their way: they delete them, and what they are made from, and correct types."""
 
+from dra_cluster.faults import Match
 from dra_cluster.machines import NODE_CLAIMS, TYPES
+from dra_cluster.proxy import Proxy
 from dra_cluster.scene import Scene
 from dra_cluster.world import NODES
 from dra_controlplane.client import path_of
+
+CREATE = Match(method="POST", path=r"/nodeclaims$")
 
 
 def waits_at_the_gate(scene: Scene, pod: str) -> str:
@@ -64,6 +68,22 @@ def test_a_node_whose_type_is_deleted_at_the_gate_comes_up_all_the_same(scene: S
     scene.mend(name, "unpublished")
 
     assert scene.runs("train") == [name]
+
+
+def test_a_node_with_fewer_devices_than_promised_serves_whom_it_can(scene: Scene, proxy: Proxy) -> None:
+    scene.open_pool(faults={"fewer-devices": "*"})
+    kind = scene.machine("gpus", scene.group("gpu", 8))
+    before = len(proxy.writes(CREATE))
+    scene.pod("greedy", scene.wants("gpu", 8))
+    name = scene.waits("greedy")
+    scene.until(name, "DevicesAsPromised", "False", "gpu-7")
+    scene.world.mirror.until(lambda: scene.type_status(kind).get("deviceFailures") == 1, "the failure")
+    scene.world.pending("greedy", "no new node", f"node {name} was launched for it and is empty")
+    scene.pod("modest", scene.wants("gpu", 7))
+
+    assert scene.runs("modest") == [name]
+    assert scene.world.node_of("greedy") == ""
+    assert len(proxy.writes(CREATE)) - before == 1
 
 
 def test_a_type_that_was_corrected_sends_the_pod_to_another_one(scene: Scene) -> None:

@@ -66,22 +66,21 @@ def test_pods_whose_type_has_failed_get_the_next_cheapest_one(scene: Scene, prox
     assert len(proxy.writes(CREATE)) - before <= 2
 
 
-def test_a_node_with_fewer_devices_than_promised_serves_whom_it_can_and_is_not_made_again(
-    scene: Scene, proxy: Proxy
-) -> None:
-    scene.open_pool(faults={"fewer-devices": "*"})
+def test_a_node_with_too_few_devices_for_its_pod_is_replaced(scene: Scene) -> None:
+    scene.open_pool(faults={"unpublished": "*"})
     kind = scene.machine("gpus", scene.group("gpu", 8))
-    before = len(proxy.writes(CREATE))
     scene.pod("greedy", scene.wants("gpu", 8))
     name = scene.waits("greedy")
-    scene.until(name, "DevicesAsPromised", "False", "gpu-7")
-    until_rest(scene, kind, 1)
-    scene.world.pending("greedy", "no new node", f"node {name} was launched for it and is empty")
-    scene.pod("modest", scene.wants("gpu", 7))
+    scene.world.mirror.until(lambda: scene.condition(name, "Registered"), "the machine")
+    scene.spoil(name, fault="fewer-devices")
+    scene.world.told("greedy", "DevicesMissingTimeout", "gpu-7")
+    scene.until_nothing_remains()
+    scene.world.pending("greedy", "failed to publish their devices lately")
+    end_rest(scene, kind)
+    name = scene.waits("greedy")
+    scene.mend(name, "unpublished")
 
-    assert scene.runs("modest") == [name]
-    assert scene.world.node_of("greedy") == ""
-    assert len(proxy.writes(CREATE)) - before == 1
+    assert scene.runs("greedy") == [name]
 
 
 def test_a_pod_waits_for_devices_that_are_about_to_be_free_instead_of_a_new_node(scene: Scene) -> None:

@@ -45,7 +45,7 @@ def test_a_machine_that_never_registers_costs_one_for_each_rest_of_its_type_whil
     until_failed(scene, cheap, 1)
     until_failed(scene, dear, 1)
     scene.until_nothing_remains()
-    scene.world.pending("train", "no new node", "failed to register as nodes lately, next try at")
+    scene.world.pending("train", "no new node", "failed to become usable nodes lately, next try at")
     assert len(proxy.writes(CREATE)) - before == 2
     # Nothing changes at the end of the rest.
     rest_until(scene, cheap, 4)
@@ -72,4 +72,4 @@ def test_another_zone_is_tried_before_the_whole_type_is_backed_off(scene: Scene)
     assert back_offs() == ["its type is not used in a (on-demand)", "its type is not used"]
 
     scene.until_nothing_remains()
-    scene.world.pending("train", "failed to register as nodes lately, next try at")
+    scene.world.pending("train", "failed to become usable nodes lately, next try at")

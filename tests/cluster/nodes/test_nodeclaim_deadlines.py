@@ -4,8 +4,10 @@ import pytest
 
 from dra_builders import manifests
 from dra_cluster.faults import Hold, Match
-from dra_cluster.machines import DRIVERS_TAINT, NODE_CLAIMS, TYPE_LABEL, TYPES, Machines
+from dra_cluster.machines import DRIVERS_TAINT, NODE_CLAIMS, POOLS, TYPE_LABEL, TYPES, Machines
+from dra_cluster.mirror import PODS
 from dra_cluster.operators import Operators, RunningOperator
+from dra_cluster.planning import Planning
 from dra_cluster.proxy import Proxy
 from dra_controlplane.client import path_of
 from dra_kube.api import Json
@@ -16,6 +18,9 @@ FAILURE_WRITES = {
     "delete it": Match(method="DELETE", path=r"/nodeclaims/n-"),
 }
 IMPATIENT = "2"
+PLUGIN = "example.com/gpu"
+OWN_TAINTS = {"karpenter.sh/do-not-sync-taints": "true"}
+AGENT = {"key": "example.com/agent-not-ready", "effect": "NoSchedule"}
 
 
 @pytest.fixture
@@ -44,6 +49,55 @@ def test_a_driver_that_never_publishes_costs_its_node_and_gives_the_type_a_rest(
     assert status["deviceFailures"] == 1
     assert status["retryAfter"] > machines.get(name)["metadata"]["deletionTimestamp"]
     assert not machines.is_open(name)
+
+
+def planned_for_a_plugin(planning: Planning, machines: Machines) -> str:
+    """Creates the pod `train`, which needs a node with a startup taint and a device plugin; returns its NodeClaim."""
+    machines.api.patch(path_of(POOLS, planning.pool), {"spec": {"template": {"spec": {"startupTaints": [AGENT]}}}})
+    machines.instance_type(devices={}, capacity={"cpu": 16, "memory": "64Gi", PLUGIN: 8})
+    machines.world.pod("train", limits={PLUGIN: 8})
+    return planning.waits("train")
+
+
+def end_back_off(machines: Machines, field: str) -> None:
+    machines.api.patch(path_of(TYPES, machines.type, subresource="status"), {"status": {field: None}})
+
+
+@pytest.mark.controlplane
+def test_a_pod_gets_a_second_machine_if_the_first_never_offers_its_gpus_and_no_removed_taint_comes_back(
+    planning: Planning, machines: Machines, impatient: RunningOperator
+) -> None:
+    first = planned_for_a_plugin(planning, machines)
+    machines.launch(first)
+    machines.node(first, labels=OWN_TAINTS)
+    machines.world.told("train", "ResourceTimeout", f'offers no "{PLUGIN}"')
+    machines.until(first, "Drained", "True")
+    machines.world.pending("train", "failed to publish their devices lately")
+    end_back_off(machines, "retryAfter")
+    second = planning.waits("train")
+    machines.launch(second)
+    machines.node(second, labels=OWN_TAINTS, **{PLUGIN: "8"})
+
+    assert machines.world.bound("train") == second != first
+    assert machines.taints(second) == []
+
+
+def test_a_node_that_keeps_its_startup_taint_stays_for_a_job_and_its_pod_gets_another(
+    planning: Planning, machines: Machines, impatient: RunningOperator
+) -> None:
+    world, first = machines.world, planned_for_a_plugin(planning, machines)
+    world.pod("theirs", nodeName=first, schedulerName="default-scheduler")
+    world.patch_status(PODS, "theirs", {"phase": "Running"})
+    machines.launch(first)
+    machines.node(first, **{PLUGIN: "8"})
+    world.told("train", "StartupTaintTimeout", AGENT["key"], "the node stays")
+    world.pending("train", "lately, next try at")
+    end_back_off(machines, "registrationRetryAfter")
+
+    assert planning.waits("train") != first
+    assert "deletionTimestamp" not in machines.get(first)["metadata"]
+    world.remove(PODS, "theirs")
+    machines.until(first, "Drained", "True")
 
 
 @pytest.mark.parametrize("moment", ["before", "after"])

@@ -21,7 +21,7 @@ from dra_scheduling.model.crds.nodeclaims import (
     NodeRequirement,
 )
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import Node, NodeCondition, NodeStatus
+from dra_scheduling.model.pods import Node, NodeCondition, NodeStatus, Pod
 from dra_scheduling.model.slices import Device
 from dra_scheduling.nodeclaims import (
     ChangeNode,
@@ -37,6 +37,7 @@ from dra_scheduling.nodeclaims import (
     next_step,
 )
 from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, UNREGISTERED_TAINT
+from dra_scheduling.nodeclaims.current_wait import overdue_wait
 from dra_scheduling.wire import read_as
 
 CREATED, LAUNCHED, REGISTERED = "2026-01-01T00:00:00Z", "2026-01-01T00:00:10Z", "2026-01-01T00:00:20Z"
@@ -83,12 +84,14 @@ def registered(
     return claim(condition("Registered", at=REGISTERED), *conditions, drivers=drivers, spec=spec)
 
 
-def machine(*taints: Taint, ready: str = "True", labels: Mapping[str, str] = REGISTERED_ONLY) -> Node:
+def machine(
+    *taints: Taint, ready: str = "True", ready_since: str = REGISTERED, labels: Mapping[str, str] = REGISTERED_ONLY
+) -> Node:
     """The node n1 of a NodeClaim, registered unless labels say otherwise."""
     made = node("n1", taints=taints, labels=labels)
     owner = OwnerReference(kind="NodeClaim", name="c1", uid="uid-c1") if labels else None
     made = replace(made, metadata=replace(made.metadata, owner_references=(owner,) if owner else ()))
-    kubelet = NodeCondition(type="Ready", status=ready, reason="KubeletSays", last_transition_time=REGISTERED)
+    kubelet = NodeCondition(type="Ready", status=ready, reason="KubeletSays", last_transition_time=ready_since)
     return replace(made, status=replace(made.status, conditions=(kubelet,)))
 
 
@@ -111,6 +114,7 @@ def situation(
     now: str = NOW,
     kind: InstanceType | None = None,
     gate: float = 900.0,
+    pods: tuple[Pod, ...] = (),
 ) -> NodeClaimSituation:
     """All that a step depends on; `kind` is the type that was launched, where it is known."""
     expanded = expand(kind) if kind is not None else None
@@ -122,7 +126,15 @@ def situation(
         instance_type=kind,
         expanded=expanded if isinstance(expanded, Expanded) else None,
         deadlines=Deadlines(gate=gate),
+        pods=lambda: pods,
     )
+
+
+def after_steps(at: NodeClaimSituation) -> NodeClaim:
+    """The NodeClaim once its status says all that there is to say."""
+    while isinstance(step := next_step(at), ChangeStatus):
+        at = replace(at, claim=replace(at.claim, status=step.status))
+    return at.claim
 
 
 def said(step: object, kind: str = "Initialized") -> tuple[str, str]:
@@ -360,7 +372,7 @@ def test_pods_that_are_nominated_later_widen_the_gate() -> None:
 
 
 def test_drivers_have_their_time_from_when_the_node_is_ready() -> None:
-    of = registered(condition("Initialized", "Unknown"))
+    of = registered(condition("Initialized", "Unknown", at=REGISTERED))
     step = next_step(situation(of, machine()))
     assert isinstance(step, ChangeStatus)
     shut = replace(of, status=step.status)
@@ -374,9 +386,12 @@ def test_drivers_have_their_time_from_when_the_node_is_ready() -> None:
 
 
 def test_a_node_that_is_not_ready_costs_its_drivers_no_time() -> None:
-    step = next_step(situation(registered(), machine(ready="False"), now=LATE))
+    waiting = after_steps(situation(registered(), machine(ready="False"), now=REGISTERED))
+    rebooted = machine(ready_since="2026-01-01T00:14:00Z")
 
-    assert said(step) == ("Unknown", "NodeNotReady")
+    assert next_step(situation(waiting, machine(ready="False"))) == Wait(until="2026-01-01T00:15:20Z")
+    back = situation(after_steps(situation(waiting, rebooted)), rebooted, now="2026-01-01T00:28:00Z")
+    assert next_step(back) == Wait(until="2026-01-01T00:29:00Z")
 
 
 def test_a_failure_is_counted_once_and_then_the_claim_goes() -> None:
@@ -461,8 +476,14 @@ def test_devices_that_come_later_make_good() -> None:
     kind = replace(TYPE, status=status)
 
     assert next_step(situation(lacking, opened, slices=published("gpu-0"), kind=kind)) == Wait()
-    step = next_step(situation(lacking, opened, slices=published("gpu-0", "gpu-1"), kind=kind))
-    assert said(step, "DevicesAsPromised") == ("True", "DevicesAsPromised")
+    for names, reason in (
+        (("gpu-0", "gpu-1"), "DevicesAsPromised"),
+        (("gpu-0", "gpu-1", "whole"), "DevicesUnexpected"),
+    ):
+        taken_back = next_step(situation(lacking, opened, slices=published(*names), kind=kind))
+        assert taken_back == ChangeType(name="t", failure=Failure.DEVICES, failures=0, retry_after="")
+        step = next_step(situation(lacking, opened, slices=published(*names), kind=TYPE))
+        assert said(step, "DevicesAsPromised")[1] == reason
 
 
 def test_a_driver_that_restarts_changes_nothing() -> None:
@@ -486,7 +507,8 @@ def test_a_node_that_was_deleted_and_came_back_begins_anew() -> None:
 
     assert isinstance(back, ChangeNode)
     assert back.removed == (UNREGISTERED_TAINT,)
-    assert next_step(situation(ready, machine())) == Wait()
+    waiting = after_steps(situation(ready, machine(), now=LATE))
+    assert next_step(situation(waiting, machine(), now=LATE)) == Wait(until="2026-01-01T01:15:00Z")
     assert isinstance(next_step(situation(ready, machine(), slices=published("gpu-0"))), ChangeNode)
 
 
@@ -527,3 +549,155 @@ def test_a_node_waits_until_cluster_api_has_taken_its_taint_off() -> None:
         "Unknown",
         "KnownEphemeralTaintsExist",
     )
+
+
+def test_a_node_that_has_registered_with_its_own_taints_gets_none_back() -> None:
+    of = claim(spec={"taints": (Taint(key="example.com/mine", effect="NoSchedule"),), "startup_taints": (STARTING,)})
+
+    kept, synced = (
+        next_step(situation(of, machine(UNREGISTERED_TAINT, labels={"karpenter.sh/do-not-sync-taints": value})))
+        for value in ("true", "false")
+    )
+
+    assert (kept.added, kept.removed) == ((), (UNREGISTERED_TAINT,))
+    assert STARTING in synced.added
+
+
+TAINTED = {"startup_taints": (STARTING,)}
+ASKS_PLUGIN = {"resources": NodeClaimResources(quantities({"example.com/gpu": "8"}))}
+UNINITIALIZED = Taint(key="node.cloudprovider.kubernetes.io/uninitialized", effect="NoSchedule")
+TWIN = replace(machine(), metadata=ObjectMeta(name="n2"))
+
+
+@pytest.mark.parametrize("gate", [0.0, 900.0])
+@pytest.mark.parametrize(
+    ("nodes", "spec", "reason", "cause", "failure"),
+    [
+        ((machine(ready="Unknown"),), {}, "NodeReadyTimeout", "Ready=Unknown", Failure.REGISTRATION),
+        ((machine(UNINITIALIZED),), {}, "NodeReadyTimeout", UNINITIALIZED.key, Failure.REGISTRATION),
+        ((machine(), TWIN), {}, "NodeReadyTimeout", "nodes n1, n2 have", Failure.REGISTRATION),
+        ((machine(STARTING),), TAINTED, "StartupTaintTimeout", STARTING.key, Failure.REGISTRATION),
+        ((machine(),), ASKS_PLUGIN, "ResourceTimeout", "example.com/gpu", Failure.DEVICES),
+    ],
+)
+def test_every_wait_of_a_node_ends_with_its_cause_and_a_back_off(nodes, spec, reason, cause, failure, gate) -> None:
+    at = situation(registered(spec=spec), *nodes, now=REGISTERED, kind=TYPE, gate=gate)
+    at = replace(at, claim=after_steps(at), now="2026-01-01T00:15:19Z")
+    assert next_step(at) == Wait(until="2026-01-01T00:15:20Z")
+    at = replace(at, now="2026-01-01T00:15:20Z")
+
+    late = next_step(at)
+
+    (notice,) = late.notices
+    assert (said(late), notice.reason, notice.is_for_pods) == (("False", reason), reason, True)
+    assert cause in notice.message
+    at = replace(at, claim=after_steps(at))
+    assert (next_step(at).failure, next_step(at).failures) == (failure, 1)
+    assert next_step(replace(at, instance_type=None)) == Delete()
+
+
+def test_a_node_that_reboots_again_and_again_is_given_up() -> None:
+    waiting = after_steps(situation(registered(), machine(), now=REGISTERED))
+    at = situation(waiting, machine(ready_since="2026-01-01T00:44:00Z"), now="2026-01-01T00:45:00Z")
+
+    assert next_step(at) == Wait(until="2026-01-01T00:45:20Z")
+    assert said(next_step(replace(at, now="2026-01-01T00:45:20Z")))[0] == "False"
+
+
+def test_a_node_ends_the_row_of_failed_ones_only_without_its_startup_taint() -> None:
+    kind, of = resting(1, "2026-01-01T00:05:19Z"), registered(spec=TAINTED)
+
+    assert not isinstance(next_step(situation(of, machine(STARTING), kind=kind)), ChangeType)
+    assert next_step(situation(of, machine(), kind=kind)).failures == 0
+
+
+def pod_of(owner: str = "", phase: str = "Running", limits: Mapping[str, str] | None = None, **meta: object) -> Pod:
+    api = "batch/v1" if owner == "Job" else "apps/v1"
+    owners = [{"apiVersion": api, "kind": owner, "name": "o", "uid": "o", "controller": True}] if owner else []
+    spec = {"nodeName": "n1", "containers": [{"name": "c", "resources": {"limits": limits or {}}}]}
+    metadata = {"name": "p", "namespace": "a", "ownerReferences": owners, **meta}
+    return read_as(Pod, {"metadata": metadata, "spec": spec, "status": {"phase": phase}})
+
+
+@pytest.mark.parametrize(
+    ("pod", "status"),
+    [
+        (pod_of(), "Unknown"),
+        (pod_of("Job"), "Unknown"),
+        (pod_of("ReplicaSet", limits={"example.com/gpu": "1"}), "Unknown"),
+        (pod_of("ReplicaSet", annotations={"karpenter.sh/do-not-disrupt": "true"}), "Unknown"),
+        (pod_of("ReplicaSet"), "False"),
+        (pod_of("DaemonSet", limits={"example.com/gpu": "1"}), "False"),
+        (pod_of("Job", "Pending"), "False"),
+        (pod_of("Job", "Succeeded"), "False"),
+        (pod_of("Job", deletionTimestamp=NOW), "False"),
+    ],
+)
+def test_a_node_long_past_its_deadline_is_kept_only_for_work_that_would_be_lost(pod: Pod, status: str) -> None:
+    step = next_step(situation(registered(spec=TAINTED), machine(STARTING), now=LATE, kind=TYPE, pods=(pod,)))
+
+    assert (said(step), told(step)) == ((status, "StartupTaintTimeout"), ["StartupTaintTimeout"])
+
+
+def test_a_node_that_is_kept_for_a_job_counts_once_and_goes_after_it_or_is_set_up_after_all() -> None:
+    at = situation(registered(spec=TAINTED), machine(STARTING), now="2026-01-01T00:16:00Z", kind=TYPE, pods=(pod_of(),))
+    counted = next_step(at)
+    kind = resting(counted.failures, counted.retry_after)
+    at = replace(at, claim=after_steps(replace(at, instance_type=kind)))
+
+    assert next_step(at) == Wait(until="2026-01-01T00:17:00Z")
+    assert isinstance(next_step(replace(at, pods=tuple)), Delete)
+    at = replace(at, nodes=(machine(labels=OPEN),), now=LATE, instance_type=kind)
+    assert next_step(replace(at, claim=after_steps(at))).failures == 0
+
+
+def test_a_job_that_starts_as_its_node_is_given_up_keeps_it() -> None:
+    gone = registered(condition("Initialized", "False", reason="DRADriverPoolsTimeout"))
+
+    assert said(next_step(situation(gone, machine(), pods=(pod_of(),))))[0] == "Unknown"
+
+
+def with_plugin(amount: str) -> Node:
+    return replace(offering("example.com/gpu", amount), metadata=machine(labels=OPEN).metadata)
+
+
+def test_an_empty_node_with_too_few_devices_for_its_pod_is_given_up() -> None:
+    of = registered(condition("Initialized"), drivers="", spec=ASKS_PLUGIN)
+    at = replace(situation(of, with_plugin("7")), is_needed=lambda: True)
+    assert next_step(at) == Wait(until="2026-01-01T00:16:00Z")
+    at = replace(at, now="2026-01-01T00:16:00Z")
+
+    assert next_step(replace(at, instance_type=TYPE)).failure is Failure.DEVICES
+    assert told(next_step(at)) == ["DevicesMissingTimeout"]
+    assert next_step(replace(at, is_needed=bool)) == Wait()
+    assert next_step(replace(at, pods=lambda: (pod_of("ReplicaSet"),))) == Wait()
+
+
+def test_a_device_plugin_that_offers_all_ends_a_row_of_failures() -> None:
+    of = registered(condition("Initialized"), drivers="", spec=ASKS_PLUGIN)
+    kind = replace(TYPE, status=replace(TYPE.status, device_failures=1, retry_after="2026-01-01T00:05:30Z"))
+
+    assert next_step(situation(of, with_plugin("8"), kind=kind)).failures == 0
+    assert next_step(situation(of, with_plugin("7"), kind=kind)) == Wait()
+
+
+DELETED = replace(OWNED, deletion_timestamp=NOW)
+
+
+@pytest.mark.parametrize(
+    ("of", "nodes", "awaited"),
+    [
+        (replace(claim(), status=NodeClaimStatus()), (), "Launch"),
+        (claim(), (), "Registration"),
+        (registered(spec=TAINTED), (machine(STARTING),), "StartupTaint"),
+        (registered(drivers=""), (machine(),), "InitializedCondition"),
+        (registered(condition("Initialized")), (machine(ready="False"),), None),
+        (replace(registered(), metadata=DELETED), (machine(),), None),
+        (replace(registered(condition("Drained")), metadata=DELETED), (machine(),), "MachineDeletion"),
+    ],
+)
+def test_a_wait_that_nobody_has_ended_is_overdue(of: NodeClaim, nodes: tuple[Node, ...], awaited: str | None) -> None:
+    found = overdue_wait(situation(of, *nodes, now="2026-01-01T02:00:00Z"))
+
+    assert (found and found.awaited) == awaited
+    assert overdue_wait(situation(of, *nodes, now="2026-01-01T00:05:30Z")) is None

@@ -9,7 +9,7 @@
     a: {status: {registrationFailures: 1, registrationRetryAfter: "2030-01-01T02:00:00Z"}}
     b: {status: {registrationFailures: 2, registrationRetryAfter: "2030-01-01T01:30:00Z"}}
   pods: {p: {}}
-  refuses: {p: ["its instance types have failed to register as nodes lately, next try at 2030-01-01T01:30:00Z"]}
+  refuses: {p: ["its instance types have failed to become usable nodes lately, next try at 2030-01-01T01:30:00Z"]}
 - name: of two rests of one type the later end counts for pods with devices
   types:
     bad:
@@ -17,8 +17,8 @@
       status: {retryAfter: "2030-01-01T03:00:00Z", registrationRetryAfter: "2030-01-01T02:00:00Z"}
   pods: {p: {wants: [r]}, q: {}}
   refuses:
-    p: ["failed to register as nodes or to publish their devices lately, next try at 2030-01-01T03:00:00Z"]
-    q: ["failed to register as nodes lately, next try at 2030-01-01T02:00:00Z"]
+    p: ["failed to become usable nodes or to publish their devices lately, next try at 2030-01-01T03:00:00Z"]
+    q: ["failed to become usable nodes lately, next try at 2030-01-01T02:00:00Z"]
 - name: a type that has had its rest is made again
   types: {bad: {status: {registrationFailures: 1, registrationRetryAfter: "2030-01-01T00:10:00Z"}}}
   pods: {p: {}}
@@ -43,14 +43,14 @@
   types: {bad: {status: {registrationRetryAfter: "2030-01-01T02:00:00Z"}}}
   nodeclaims: {old: {is: {type: bad}, conditions: {Launched: true}}}
   pods: {p: {}}
-  refuses: {p: ["planned NodeClaim, NodePool default: its instance types have failed to register as nodes lately"]}
+  refuses: {p: ["planned NodeClaim, NodePool default: its instance types have failed to become usable nodes lately"]}
 - name: a type that rests is named where it alone would serve the pod
   types:
     small: {cpu: 2}
     large: {cpu: 64, status: {registrationRetryAfter: "2030-01-01T02:00:00Z"}}
   pods: {p: {cpu: 32}, q: {cpu: 128}}
   refuses:
-    p: ["Insufficient cpu", "large would serve it and has failed to register as nodes lately, next try at 2030-01-01T02:00:00Z"]
+    p: ["Insufficient cpu", "large would serve it and has failed to become usable nodes lately, next try at 2030-01-01T02:00:00Z"]
     q: ["Insufficient cpu, needs 128 (2 free at most)"]
 - name: a type that rests for devices alone is named to pods with devices
   types: {plain: {}, gpu: {devices: {a: 1}, status: {retryAfter: "2030-01-01T02:00:00Z"}}}
@@ -82,7 +82,7 @@
 - name: a pod that needs the offering that failed is told which it is
   types: {flaky: {zones: [z1, z2], status: *failed_in_z1}}
   pods: {p: {selector: {zone: z1}}}
-  refuses: {p: ["failed to register as nodes lately in z1 (on-demand), next try at 2030-01-01T02:00:00Z"]}
+  refuses: {p: ["failed to become usable nodes lately in z1 (on-demand), next try at 2030-01-01T02:00:00Z"]}
 - name: another capacity type of the zone that failed is made
   pools: {default: {needs: {capacity: [spot, on-demand]}}}
   types: {flaky: {offers: [{zone: z1, kind: on-demand, price: 1}, {zone: z1, kind: spot, price: 2}], status: *failed_in_z1}}

@@ -84,9 +84,11 @@ class Machines:
         status = {"providerID": f"test://{machine or claim}", "conditions": [launched]}
         self.api.patch(path_of(NODE_CLAIMS, claim, subresource="status"), {"status": status})
 
-    def node(self, claim: str, *, taints: Sequence[Json] = (), **resources: str) -> str:
+    def node(
+        self, claim: str, *, taints: Sequence[Json] = (), labels: Mapping[str, str] | None = None, **resources: str
+    ) -> str:
         """Creates the node of the NodeClaim, not registered yet, and returns its name: that of the NodeClaim."""
-        labels = self.get(claim)["metadata"]["labels"]
+        labels = {**self.get(claim)["metadata"]["labels"], **(labels or {})}
         body = manifests.node(claim, labels=labels, resources=resources)
         body["spec"] = {"providerID": f"test://{claim}", "taints": [UNREGISTERED, *taints]}
         self.world.create(body)

@@ -393,7 +393,8 @@ events:
   NodeClaims:
     Initialized: The node is ready for pods.
     LaunchFailed, LaunchTimeout, RegistrationTimeout: The machine was not launched, or did not become a node in time. The pods that wait for it get this Event too.
-    DRADriverPoolsTimeout: The node's driver has not published its devices in time. Correct the driver or the InstanceType.
+    NodeReadyTimeout, StartupTaintTimeout: The node has not become ready, or has kept a startup taint, beyond its [deadline](limits.md#waits). Its pods get this Event too, and the three below.
+    ResourceTimeout, DRADriverPoolsTimeout, DevicesMissingTimeout: The node's device plugin or DRA driver has not offered its devices in time, or too few for its pod. Correct the driver or the InstanceType.
     NodePoolLimitExceeded: The node is not launched, because its NodePool would exceed its limits.
     ServedByDRA: The empty node has DRA devices instead of the resource that Karpenter waits for, so the scheduler has marked it as initialized.
     NodeGone, MachineDeleted: The node or its machine was deleted by something else, so the NodeClaim is deleted too.
@@ -492,7 +493,7 @@ conditions:
       Initialized, ServedByDRA: "True: the node is ready for pods."
       NodeNotReady, StartupTaintsExist, KnownEphemeralTaintsExist: "Unknown: the node is not ready, or still has a taint of its start."
       ResourceNotRegistered, DRADriverPoolsNotPublished, DRADriverPoolsEmpty: "Unknown: its device plugin or DRA driver has not published the devices."
-      DRADriverPoolsTimeout: "False: the driver has not published them in time."
+      NodeReadyTimeout, StartupTaintTimeout, ResourceTimeout, DRADriverPoolsTimeout: "False: that has taken too long, and the NodeClaim is deleted. Unknown while it stays for a running job."
     Ready:
       Ready: True once the three above are. Until then it has the reason of the first that is not.
     DevicesAsPromised:

@@ -1,6 +1,7 @@
-"""Writes what is generated from settings, metrics, alerts, messages and CRDs: `python -m dra_operating.pages`."""
+"""Writes what is generated from the tables in the code and from the CRDs: `python -m dra_operating.pages`."""
 
 import json
+import math
 import re
 import textwrap
 from collections.abc import Mapping
@@ -17,10 +18,12 @@ from dra_operator.alerts import ALERTS, Alert
 from dra_operator.metrics import METRICS, PREFIX, Metric
 from dra_operator.settings import SETTINGS
 from dra_scheduling.settings.table import SCHEDULING_SETTINGS
+from dra_scheduling.waits import WAITS, WaitRule
 
 ROOT = Path(__file__).parents[3]
 DEPLOYMENT = ROOT / "docs/reference/settings.md"
 METRICS_PAGE = ROOT / "docs/reference/metrics.md"
+LIMITS_PAGE = ROOT / "docs/reference/limits.md"
 SCRAPING = ROOT / "manifests/monitoring/prometheus.yml"
 RULES = ROOT / "manifests/monitoring/alerts.yml"
 CRD_SCHEMAS = ROOT / "scheduling/dra_cli/manifests/crd_schemas.json"
@@ -54,9 +57,32 @@ def settings_table() -> str:
 
 def deployment_page() -> str:
     """The page as it is, with the table as it should be."""
-    head = "<!-- generated from the settings: python -m dra_operating.pages -->\n"
-    table = re.compile(f"({head}).*?(<!-- end -->)", re.DOTALL)
-    return table.sub(lambda found: found[1] + settings_table() + found[2], DEPLOYMENT.read_text())
+    return _with_table(DEPLOYMENT, "settings", settings_table())
+
+
+def limits_page() -> str:
+    """The page as it is, with the table of waits as it should be."""
+    rows = (
+        "| a | waits for | deadline | then, or why it has none |",
+        "|---|---|---|---|",
+        *map(_wait_row, WAITS.values()),
+    )
+    return _with_table(LIMITS_PAGE, "waits", "\n".join(("", *rows, "", "")))
+
+
+def _wait_row(rule: WaitRule) -> str:
+    if rule.seconds == math.inf:
+        return f"| {rule.who} | {rule.what} | none | {rule.then} |"
+    number, unit = (rule.seconds, "second") if rule.seconds % 60 else (rule.seconds / 60, "minute")
+    deadline = f"{number:g} {unit}{'s' * (number != 1)} {rule.since}".strip()
+    setting, event = (f" (`{name}`)" if name else "" for name in (rule.setting, rule.reason))
+    return f"| {rule.who} | {rule.what} | {deadline}{setting} | {rule.then.removesuffix('.')}{event}. |"
+
+
+def _with_table(page: Path, source: str, table: str) -> str:
+    head = f"<!-- generated from the {source}: python -m dra_operating.pages -->\n"
+    place = re.compile(f"({head}).*?(<!-- end -->)", re.DOTALL)
+    return place.sub(lambda found: found[1] + table + found[2], page.read_text())
 
 
 def metrics_page() -> str:
@@ -177,6 +203,7 @@ def generated() -> Mapping[Path, str]:
     """What each generated file should hold."""
     return {
         DEPLOYMENT: deployment_page(),
+        LIMITS_PAGE: limits_page(),
         METRICS_PAGE: metrics_page(),
         ROOT / "docs/reference/messages.md": messages_page(),
         ROOT / "docs/reference/json.md": json_page(),

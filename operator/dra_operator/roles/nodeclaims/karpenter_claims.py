@@ -1,6 +1,6 @@
 """The steps for NodeClaims that Karpenter launches, and which of them an event concerns."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from dra_operator.roles.nodeclaims.claim_index import ClaimIndex
 from dra_operator.watch.cache import Cache
@@ -15,8 +15,10 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.nodeclaims import NodeClaimSituation, Step, Wait, gate_step, is_own
-from dra_scheduling.nodeclaims.karpenter_nodeclaims import delegated_step, finishing_step
+from dra_scheduling.nodeclaims.conditions import REGISTERED
+from dra_scheduling.nodeclaims.karpenter_nodeclaims import delegated_step, finishing_step, overdue_step
 from dra_scheduling.nodeclaims.karpenter_protection import keeps_node, protection_step
+from dra_scheduling.provisioning.who_provisions import asks_for_node, has_room_for
 from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.wire import KubernetesObject, key_of
 
@@ -24,7 +26,8 @@ from dra_scheduling.wire import KubernetesObject, key_of
 class ForeignClaims:
     """An index of Karpenter's NodeClaims, with their steps. Nodes are protected only in the mode `karpenter`."""
 
-    def __init__(self, cache: Cache, index: ClaimIndex, mode: NodeClaimsMode) -> None:
+    def __init__(self, cache: Cache, index: ClaimIndex, mode: NodeClaimsMode, schedulers: Collection[str]) -> None:
+        self._schedulers = schedulers
         self._cache = cache
         self._index = index
         self._mode = mode
@@ -65,14 +68,28 @@ class ForeignClaims:
         if claim.metadata.is_deleting or len(at.nodes) != 1:
             return step
         if step == Wait():
-            step = finishing_step(at, self._index.pods_on(at.nodes), was_used=claim.name in self._used) or step
+            step = finishing_step(at, was_used=claim.name in self._used) or step
+        if isinstance(step, Wait) and self._mode.creates and not is_delegated(claim) and claim.holds(REGISTERED):
+            step = step.then(overdue_step(at))
         protects = self._mode is NodeClaimsMode.KARPENTER and not is_own(claim)
         until = self._awaited_until(at) if protects else 0.0
         is_awaited = not at.is_over(until)
-        is_needed = is_awaited or (protects and keeps_node(claim, self._index.pods_on(at.nodes)))
-        if is_awaited and isinstance(step, Wait) and not 0 < seconds_of(step.until) < until:
-            step = Wait(until=time_of(until), notices=step.notices)
+        is_needed = is_awaited or (protects and keeps_node(claim, at.pods()))
+        if is_awaited:
+            step = Wait(until=time_of(until)).then(step)
         return protection_step(claim, at.nodes[0], is_needed=is_needed) or step
+
+    def is_needed(self, claim: NodeClaim) -> bool:
+        """Whether a pod of ours waits for the NodeClaim, whoever planned it. Karpenter does not name its pods."""
+        if is_own(claim) or is_delegated(claim):
+            return self._has_pending_nominee(claim)
+        unbound = (pod for pod in self._cache.of_kind(Pod) if not pod.spec.node_name)
+        ours = (pod for pod in unbound if pod.spec.scheduler_name in self._schedulers and _is_pending(pod))
+        return any(asks_for_node(pod) and has_room_for(claim, pod) for pod in ours)
+
+    def _has_pending_nominee(self, claim: NodeClaim) -> bool:
+        named = ((one.uid, self._cache.get(Pod, one.key)) for one in nominees_of(claim))
+        return any(pod and pod.metadata.uid == uid and _is_pending(pod) for uid, pod in named)
 
     def _unfinished_under(self, pod: Pod) -> list[str]:
         """Return the NodeClaims of the pod's node, if Karpenter waits for a resource there."""
@@ -86,8 +103,7 @@ class ForeignClaims:
 
     def _awaited_until(self, at: NodeClaimSituation) -> float:
         """Return until when pending pods keep the node: as long as their gang's newest NodeClaim may take."""
-        named = ((one.uid, self._cache.get(Pod, one.key)) for one in nominees_of(at.claim))
-        if not any(pod and pod.metadata.uid == uid and _is_pending(pod) for uid, pod in named):
+        if not self._has_pending_nominee(at.claim):
             return 0.0
         others = (self._cache.get(NodeClaim, key) for key in self._of_gangs(at.claim))
         newest = max(one.metadata.creation_timestamp for one in (at.claim, *others) if one is not None)

@@ -6,6 +6,7 @@ Steps that cannot be taken back are taken only when everything has been seen tha
 from collections.abc import Iterable
 from contextlib import nullcontext
 from http import HTTPStatus
+from itertools import product
 from typing import get_args
 
 from dra_binder.claim_locks import ClaimLocks
@@ -14,7 +15,7 @@ from dra_operator.api.events import Recorder, Regarding, normal, warning
 from dra_operator.api_resources import INSTANCE_TYPES, PODS, SLICES
 from dra_operator.host import wall_time
 from dra_operator.logs import log
-from dra_operator.metrics import NODECLAIM_STEPS, start_at_zero
+from dra_operator.metrics import NODECLAIM_STEPS, NODECLAIM_TIMEOUTS, start_at_zero
 from dra_operator.rate_limiting import Clock
 from dra_operator.roles.nodeclaims.writer import Blocked, StepWriter
 from dra_operator.watch.freshness import Freshness, on_node
@@ -28,6 +29,7 @@ from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType, Delete, Evict, Protect, Release, Step, Wait
 from dra_scheduling.nodeclaims.conditions import DEVICES_AS_PROMISED, DRAINED, INITIALIZED, REGISTERED
 from dra_scheduling.nodeclaims.steps import Notice
+from dra_scheduling.waits import WAITS
 from dra_scheduling.wire import KubernetesObject
 
 RECHECK_SECONDS = 1.0
@@ -40,10 +42,12 @@ IRREVERSIBLE = frozenset(
     {(REGISTERED, "False"), (INITIALIZED, "False"), (DEVICES_AS_PROMISED, "False"), (DRAINED, "True")}
 )
 """What a NodeClaim says before its node is given up or its machine is taken away."""
+TIMEOUTS = {rule.reason: awaited for awaited, rule in WAITS.items() if rule.reason}
 Write = ChangeNode | ChangeStatus | ChangeType | Delete | Protect | Release
 
 _log = log("nodeclaims")
 start_at_zero(NODECLAIM_STEPS, (one.__name__ for one in get_args(Step) if one is not Wait))
+start_at_zero(NODECLAIM_TIMEOUTS, TIMEOUTS.values())
 
 
 class Stepper:
@@ -110,6 +114,8 @@ class Stepper:
             self._report(concerned, notice)
             if notice.is_for_pods:
                 self._report_pods(claim, notice)
+                if notice.reason in TIMEOUTS:
+                    NODECLAIM_TIMEOUTS.labels(TIMEOUTS[notice.reason]).inc()
 
     async def _evict(self, claim: NodeClaim, step: Evict) -> float:
         blocked: list[Blocked] = []
@@ -168,7 +174,7 @@ async def is_cache_current(freshness: Freshness, claim: NodeClaim, nodes: Iterab
     is_seen = await freshness.has_node_of(claim)
     if not claim.metadata.is_deleting:
         is_seen = is_seen and await freshness.has_all(INSTANCE_TYPES)
-    on_nodes = PODS if claim.metadata.is_deleting else SLICES
-    for node in nodes:
-        is_seen = is_seen and await freshness.has_all(on_nodes, on_node(node.name))
+    on_nodes = (PODS,) if claim.metadata.is_deleting else (SLICES, PODS)
+    for resource, node in product(on_nodes, nodes):
+        is_seen = is_seen and await freshness.has_all(resource, on_node(node.name))
     return is_seen

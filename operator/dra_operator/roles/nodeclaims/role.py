@@ -2,6 +2,7 @@
 
 from collections.abc import Coroutine, Iterable, Mapping
 from enum import Enum, auto
+from functools import partial
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
@@ -14,6 +15,7 @@ from dra_operator.host import monotonic, wall_time
 from dra_operator.rate_limiting import timestamp
 from dra_operator.roles.nodeclaims.claim_index import ClaimIndex
 from dra_operator.roles.nodeclaims.karpenter_claims import ForeignClaims
+from dra_operator.roles.nodeclaims.overdue_claims import is_under_way, show_overdue
 from dra_operator.roles.nodeclaims.pod_events import PodEvents
 from dra_operator.roles.nodeclaims.reconciler import Stepper, is_cache_current, is_irreversible
 from dra_operator.roles.nodeclaims.writer import StepWriter, Unusable
@@ -37,6 +39,7 @@ from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.nodeclaims import ChangeType, Step, Wait, is_own
 from dra_scheduling.nodeclaims.conditions import CONSOLIDATABLE, OWN_GROUP
+from dra_scheduling.nodeclaims.lifecycle import REVIEW_SECONDS
 from dra_scheduling.nodeclaims.observed_room import doubt_times, doubted, observed_with, settles_at
 from dra_scheduling.provisioning.nodepool_limits import SUPPLY
 from dra_scheduling.settings.table import NodeClaimsMode
@@ -56,6 +59,8 @@ class Subject(Enum):
     TYPE = auto()
     GONE = auto()
     """A delegated NodeClaim that has gone, by uid: the next one for its pods may have its name."""
+    OVERDUE = auto()
+    """The count of all NodeClaims that wait beyond their deadline."""
 
 
 class Task(NamedTuple):
@@ -65,6 +70,7 @@ class Task(NamedTuple):
     name: str
 
 
+COUNT_OVERDUE = Task(Subject.OVERDUE, "")
 SUBJECTS: dict[Kind, Subject] = {
     NodeClaim: Subject.CLAIM,
     NodePool: Subject.POOL,
@@ -80,11 +86,7 @@ class NodeClaimsRole:
     ) -> None:
         self._mode = settings.nodeclaims
         self._features = settings.feature_gates
-        self._deadlines = nodeclaims.Deadlines(
-            launch=settings.launch_timeout_seconds,
-            registration=settings.registration_timeout_seconds,
-            gate=settings.gate_timeout_seconds,
-        )
+        self._deadlines = settings.deadlines
         self._cache = cache
         self._leadership = leadership
         self._writer = StepWriter(api, monotonic)
@@ -92,7 +94,7 @@ class NodeClaimsRole:
         self._supply = Cluster(features=settings.feature_gates)
         """For counting against limits."""
         self._daemons = DaemonSets()
-        self._foreign = ForeignClaims(cache, self._index, settings.nodeclaims)
+        self._foreign = ForeignClaims(cache, self._index, settings.nodeclaims, settings.scheduler_name)
         self._gone: dict[str, tuple[NodeClaim, set[str]]] = {}
         """By uid, each with the types on which its failure has been written."""
         self._pod_events = PodEvents(wall_time)
@@ -177,6 +179,7 @@ class NodeClaimsRole:
         """Enqueue everything as the new leader, or drop all that waits."""
         self._queue.clear()
         self._gone.clear()
+        self._count_overdue()
         if not self._leadership.is_leading:
             return
         for kind, subject in SUBJECTS.items():
@@ -206,6 +209,13 @@ class NodeClaimsRole:
                 await self._reconcile_type(task.name)
             case Subject.GONE:
                 await self._reconcile_gone(task.name)
+            case Subject.OVERDUE:
+                self._count_overdue()
+
+    def _count_overdue(self) -> None:
+        """Only the active replica counts, and only while a NodeClaim comes or goes."""
+        if show_overdue(self._cache.of_kind(NodeClaim) if self._leadership.is_leading else (), self._situation):
+            self._queue.add_in(COUNT_OVERDUE, REVIEW_SECONDS)
 
     def _keep_gone(self, claim: NodeClaim) -> None:
         """Karpenter ends a failed launch within moments. A finalizer of ours could stall all its provisioning."""
@@ -228,6 +238,8 @@ class NodeClaimsRole:
             self._gone.pop(uid, None)
 
     async def _reconcile_claim(self, claim: NodeClaim) -> None:
+        if is_under_way(claim):
+            self._queue.add_in(COUNT_OVERDUE, REVIEW_SECONDS)
         step, instance_type = self._next_step(claim)
         if is_irreversible(claim, step):
             if not await is_cache_current(self._freshness, claim, self._index.nodes_of(claim)):
@@ -274,10 +286,10 @@ class NodeClaimsRole:
         if self._daemons.apply(daemon) and not self._daemons.selected_labels <= before:
             self._concern(daemon, (claim.name for claim in self._cache.of_kind(NodeClaim)))
 
-    def _next_step(self, claim: NodeClaim) -> tuple[Step, InstanceType | None]:
+    def _situation(self, claim: NodeClaim) -> nodeclaims.NodeClaimSituation:
         nodes = self._index.nodes_of(claim)
         instance_type, expanded = self._index.type_of(claim)
-        at = nodeclaims.NodeClaimSituation(
+        return nodeclaims.NodeClaimSituation(
             claim=claim,
             nodes=nodes,
             slices=self._index.slices,
@@ -285,14 +297,20 @@ class NodeClaimsRole:
             instance_type=instance_type,
             expanded=expanded,
             deadlines=self._deadlines,
+            pods=partial(self._index.pods_on, nodes),
+            is_needed=partial(self._foreign.is_needed, claim),
         )
+
+    def _next_step(self, claim: NodeClaim) -> tuple[Step, InstanceType | None]:
+        at = self._situation(claim)
+        instance_type = at.instance_type
         if not (is_own(claim) and self._mode.creates):
             step = self._foreign.step(at)
             if isinstance(step, ChangeType):
                 instance_type = self._cache.get(InstanceType, ObjectKey("", step.name))
             return step, instance_type
         if claim.metadata.is_deleting:
-            ending = nodeclaims.termination_step(claim, nodes, self._index.pods_on(nodes), at.now)
+            ending = nodeclaims.termination_step(claim, at.nodes, at.pods(), at.now)
             return deletion_reason_step(claim, at.now) or ending, instance_type
         return with_conditions_step(nodeclaims.next_step(at), self._condition_inputs(claim, at.now)), instance_type
 

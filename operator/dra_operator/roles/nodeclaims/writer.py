@@ -236,8 +236,8 @@ def _node_patch(node: Mapping[str, Any], step: ChangeNode) -> Json | None:
     body: Json = {"metadata": {**guard, **patch}}
     if taints != before:
         body["spec"] = {"taints": taints}
-    if step.cordons:
-        body.setdefault("spec", {})["unschedulable"] = True
+    if step.cordons or step.uncordons:
+        body.setdefault("spec", {})["unschedulable"] = step.cordons or None
     return body
 
 

@@ -1,6 +1,5 @@
 """Finds a running Karpenter, and what would leave pods without nodes beside it: its settings, its NodePools, ours."""
 
-import time
 from collections.abc import Iterator, Mapping, Sequence
 
 import msgspec
@@ -12,8 +11,7 @@ from dra_cli.sources.installation import Installation, is_ours, variables_of
 from dra_cli.sources.leases import live_holder
 from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
-from dra_operator.settings import Role, Settings
-from dra_scheduling.basics.times import seconds_of
+from dra_operator.settings import Role
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.karpenter_initialization import awaited_resources
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
@@ -24,8 +22,7 @@ from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.workloads import DaemonSet
-from dra_scheduling.nodeclaims import Deadlines, is_own
-from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, INITIALIZED
+from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT
 from dra_scheduling.provisioning.who_provisions import karpenter_pools
 from dra_scheduling.settings.table import NodeClaimsMode
 
@@ -99,7 +96,7 @@ async def check_karpenter(cluster: ExaminedCluster, installation: Installation) 
         *of_program(state, karpenter, settings.nodeclaims),
         *of_pools(state, settings.nodeclaims),
         *of_gate(state, settings.nodeclaims, daemons, gates=gates, policies=policies),
-        *of_nodes(state, settings, time.time(), gates=gates),
+        *of_nodes(state, gates=gates),
     ]
 
 
@@ -189,22 +186,15 @@ def of_gate(
     yield from of_drivers(state, tainted, GATE, daemons, policies)
 
 
-def of_nodes(state: Cluster, settings: Settings, now: float, *, gates: bool) -> Iterator[Diagnosis]:
-    """Yield the nodes that Karpenter does not call initialized, and so never removes."""
-    served, stuck = list[str](), list[str]()
-    timeout = settings.gate_timeout_seconds or Deadlines().gate
-    for name, claim in sorted(state.inventory.claims.items()):
-        node, condition = state.node_of(claim), claim.condition(INITIALIZED)
-        if is_own(claim) or node is None or condition is None or condition.is_true or claim.metadata.is_deleting:
-            continue
-        if awaited_resources(claim, node.node) and not node.node.is_being_set_up:
-            served.append(name)
-        elif now > seconds_of(node.node.metadata.creation_timestamp) + timeout:
-            stuck.append(f"{name} ({condition.message or condition.reason})")
+def of_nodes(state: Cluster, *, gates: bool) -> Iterator[Diagnosis]:
+    """Yield the nodes in use that Karpenter does not call initialized, and so never removes."""
+    served = [
+        name
+        for name, claim in sorted(state.inventory.claims.items())
+        if (node := state.node_of(claim)) is not None and not claim.metadata.is_deleting
+        if awaited_resources(claim, node.node) and not node.node.is_being_set_up
+    ]
     if served:
         message = f"Karpenter waits for a resource that DRA serves, and does not replace NodeClaim {some_of(served)}"
         end = "; once it is empty, it can be removed" if gates else ", nor remove it when it is empty"
         yield Diagnosis(Health.NOTE if gates else Health.WARNING, message + end, DELEGATE, tuple(served))
-    if stuck:
-        message = f"NodeClaim {some_of(stuck)} is not initialized: it takes no pods, and Karpenter never removes it"
-        yield Diagnosis(Health.WARNING, message, "repair the node's driver, or delete the NodeClaim", tuple(stuck))

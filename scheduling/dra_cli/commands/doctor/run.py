@@ -31,7 +31,7 @@ from dra_cli.commands.doctor.race_checks import check_races
 from dra_cli.commands.doctor.rights_checks import check_rights
 from dra_cli.commands.doctor.server_checks import check_gates, check_version
 from dra_cli.commands.doctor.shard_checks import check_shards
-from dra_cli.commands.doctor.stranded_checks import check_stranded
+from dra_cli.commands.doctor.stranded_checks import check_stranded, check_waits
 from dra_cli.commands.doctor.upgrade_checks import check_upgrade
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation, installation_in
@@ -58,6 +58,7 @@ CHECKS: Mapping[str, Check] = {
     "rights": check_rights,
     "leaders": check_leaders,
     "stranded": check_stranded,
+    "waits": check_waits,
     "shards": check_shards,
     "devices": check_devices,
     "fields": check_fields,

@@ -1,14 +1,31 @@
-"""The pods that wait for this scheduler while none runs."""
+"""What is stranded: pods while no scheduler runs, and NodeClaims and BindRequests that wait beyond their time."""
+
+import time
+from collections.abc import Iterable, Iterator
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.leader_checks import leading_shards
+from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.leases import has_scheduler
 from dra_cli.terminal.output import counted, some_of
-from dra_operator.settings import Role
-from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME
+from dra_operator.settings import Role, Settings
+from dra_scheduling.basics.mappings import grouped
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, Failure, InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME, Node
 from dra_scheduling.model.shards import DEFAULT_SHARD
+from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.nodeclaims import NodeClaimSituation, NodeSlices
+from dra_scheduling.nodeclaims.current_wait import overdue_wait
+from dra_scheduling.nodeclaims.launch_failures import in_offerings
+from dra_scheduling.provisioning.offering_backoff import DEEDS
+from dra_scheduling.waits import OVERDUE_SECONDS, WaitKind
+from dra_scheduling.wire import KubernetesObject
 
 REMEDY = (
     "start the scheduler. Or uninstall it and recreate these pods, since a pod's scheduler cannot be changed: "
@@ -35,3 +52,70 @@ async def check_stranded(cluster: ExaminedCluster, installation: Installation) -
     pods = tuple(sorted(waiting))
     message = f"no scheduler is running for {counted(len(pods), 'pending pod')}: {some_of(pods)}"
     return [Diagnosis(Health.ERROR, message, REMEDY, pods)]
+
+
+async def check_waits(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
+    """Return the waits for other parties that should have ended, and the types whose nodes were given up."""
+    now, settings = time.time(), installation.settings_of(Role.NODECLAIMS)
+    has_machines = bool(cluster.objects(NodeClaim, InstanceType))
+    objects = cluster.objects(NodeClaim, InstanceType, Node, ResourceSlice) if has_machines else []
+    return [
+        *overdue_nodeclaims(objects, settings, now),
+        *failing_types(objects, now),
+        *overdue_binds(cluster.objects(BindRequest), installation.settings_of(Role.BINDER), now),
+    ]
+
+
+def overdue_nodeclaims(objects: Iterable[KubernetesObject], settings: Settings, now: float) -> Iterator[Diagnosis]:
+    """Yield the NodeClaims that wait beyond their deadline, by what they wait for."""
+    state, slices = Cluster(features=settings.feature_gates), NodeSlices(settings.feature_gates)
+    for value in objects:
+        if isinstance(value, ResourceSlice):
+            slices.apply(value)
+        else:
+            state.apply(value)
+    catalogue, overdue = Catalogue(state), list[tuple[WaitKind, str]]()
+    for name, claim in sorted(state.inventory.claims.items()):
+        node = state.node_of(claim)
+        expanded = catalogue.called(claim.metadata.labels.get(INSTANCE_TYPE_LABEL, ""), claim.spec.node_class_ref.name)
+        at = NodeClaimSituation(
+            claim=claim,
+            nodes=() if node is None else (node.node,),
+            slices=slices,
+            now=time_of(now),
+            instance_type=None if expanded is None else state.inventory.instance_types.get(expanded.name),
+            expanded=expanded,
+            deadlines=settings.deadlines,
+        )
+        if found := overdue_wait(at):
+            overdue.append((found.awaited, f"{name} ({found.cause})" if found.cause else name))
+    for awaited, names in grouped(overdue).items():
+        yield _overdue(awaited, tuple(names))
+
+
+def failing_types(objects: Iterable[KubernetesObject], now: float) -> Iterator[Diagnosis]:
+    """Yield the types that are avoided because their machines did not come up. That one is sold out is no fault."""
+    for value in sorted((one for one in objects if isinstance(one, InstanceType)), key=lambda one: one.name):
+        for failure in (Failure.REGISTRATION, Failure.DEVICES):
+            until, where = value.status.row(failure)[1], in_offerings(value.status.failed_offerings(failure))
+            if seconds_of(until) > now:
+                why = f"its machines failed to {DEEDS[failure]}"
+                message = f"InstanceType {value.name} is avoided{where} until {until}: {why}"
+                remedy = "read the causes: `kubectl get events -A --field-selector involvedObject.kind=NodeClaim`"
+                yield Diagnosis(Health.WARNING, message, remedy)
+
+
+def overdue_binds(objects: Iterable[KubernetesObject], settings: Settings, now: float) -> Iterator[Diagnosis]:
+    """Yield the BindRequests that a running binder would have ended long ago. A promise has a deadline of its own."""
+    requests = (one for one in objects if isinstance(one, BindRequest) and not (one.has_ended or one.spec.promise))
+    oldest = now - settings.binding_timeout_seconds - OVERDUE_SECONDS
+    late = (one for one in requests if seconds_of(one.metadata.creation_timestamp) < oldest)
+    if names := tuple(sorted(str(one.key) for one in late)):
+        yield _overdue(WaitKind.BINDER, names)
+
+
+def _overdue(awaited: WaitKind, names: tuple[str, ...]) -> Diagnosis:
+    rule = awaited.rule
+    return Diagnosis(
+        Health.WARNING, f"{rule.who} {some_of(names)} has waited too long for {rule.what}", rule.remedy, names
+    )

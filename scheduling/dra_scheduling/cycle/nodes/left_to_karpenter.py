@@ -14,10 +14,11 @@ from dra_scheduling.provisioning.who_provisions import (
     may_be_for,
     may_plan_in,
 )
+from dra_scheduling.waits import WaitKind
 
 CHANCE_SECONDS = 15.0
 """Karpenter gathers pods for 10 seconds at most before it creates their NodeClaims."""
-LONGEST_SECONDS = 900.0
+LONGEST_SECONDS = WaitKind.KARPENTERS_TURN.seconds
 """Karpenter gives a node so long to register. In a busy cluster some NodeClaim is always in flight."""
 LEFT = Refusal(reason=LEFT_TO_KARPENTER, message="it is left to Karpenter", wake=ClusterEvent.SUPPLY)
 

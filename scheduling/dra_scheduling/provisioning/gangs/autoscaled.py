@@ -23,8 +23,9 @@ from dra_scheduling.provisioning.gangs.waiting import gangs_of, pending_members
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import is_in_flight
 from dra_scheduling.provisioning.who_provisions import asks_for_node, has_room_for
 from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.waits import WaitKind
 
-LAUNCH_SECONDS = 1200.0
+LAUNCH_SECONDS = WaitKind.ANNOUNCED_LAUNCH.seconds
 """So long a launch may take. Both autoscalers give a machine 15 minutes to register, and its drivers come later."""
 
 

@@ -16,7 +16,8 @@ from dra_scheduling.inventory.replacements import is_replacement, is_to_go
 from dra_scheduling.model.crds.instancetypes import Failure
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
-from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, is_own
+from dra_scheduling.nodeclaims.conditions import GIVEN_UP, INITIALIZED, LAUNCHED, is_own
+from dra_scheduling.nodeclaims.initialization import is_given_up
 from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT
 from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
 from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
@@ -37,7 +38,7 @@ def is_in_flight(cluster: Cluster, claim: NodeClaim) -> bool:
     if state is None or NODE_POOL_LABEL not in state.node.metadata.labels:
         # A real kubelet brings no labels of ours: registration does. The node of one that was initialized has gone.
         return not any(one.type == INITIALIZED and one.is_true for one in claim.status.conditions)
-    return state.node.is_being_set_up
+    return state.node.is_being_set_up and GIVEN_UP not in state.node.metadata.annotations
 
 
 def nominated_nodeclaim(cluster: Cluster, pod: Pod) -> NodeClaim | None:
@@ -79,9 +80,9 @@ def as_promised(cluster: Cluster, claim: NodeClaim) -> PlannedNode | None:
 
 
 def has_failed(claim: NodeClaim) -> bool:
-    """Whether it is known that the NodeClaim never becomes a node that pods can use."""
+    """Whether the NodeClaim is not expected to become a node that pods can use, even if it stays for its jobs."""
     is_ended = any(one.type in ENDED and one.status == "False" for one in claim.status.conditions)
-    return is_ended or failed_at(claim, Failure.REGISTRATION)
+    return is_ended or is_given_up(claim) or failed_at(claim, Failure.REGISTRATION)
 
 
 def was_never_launched(claim: NodeClaim) -> bool:

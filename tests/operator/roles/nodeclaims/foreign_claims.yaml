@@ -1,6 +1,6 @@
 # Each step applies a world in the shorthand, and says what comes of it. Every case runs with and without a restart
 # before each step. `age` is in seconds. `node` are the annotations of node n, `gated` is whether it has the taint,
-# `claims` are those that are left, and `failures` the counts and offerings in the status of each type.
+# `cordoned` whether it is unschedulable, `claims` are those that are left, and `failures` the counts and offerings in the status of each type.
 shapes:
   - &ours {karpenter.sh/do-not-disrupt: "true", dra-scheduler.dev/protected: "true"}
   - &users {karpenter.sh/do-not-disrupt: "true"}
@@ -12,11 +12,16 @@ shapes:
     conditions: {Launched: "True"}
   - &registered {<<: *launched, node: n, conditions: {Launched: "True", Registered: "True"}}
   - &theirs {machine: m, node: n, conditions: {Launched: "True", Registered: "True"}}
-  - &gated {machine: m, labels: {pool: default}, taints: ["dra-scheduler.dev/drivers-not-ready:NoSchedule"]}
+  - &new-node {machine: m, labels: {pool: default}, status: {conditions: [{type: Ready, status: "True"}]}}
+  - &dead {<<: *new-node, status: {conditions: [{type: Ready, status: Unknown}]}}
+  - &gated {<<: *new-node, taints: ["dra-scheduler.dev/drivers-not-ready:NoSchedule"]}
   - &open {machine: m}
   - &published [{node: n, pool: n, devices: [a-0]}]
   - &waits {wants: [r]}
   - &runs {wants: [r], runs: n}
+  - &job {runs: n, phase: Running}
+  - &asks {status: {conditions: [{type: PodScheduled, status: "False", reason: Unschedulable}]}}
+  - &overdue {<<: *theirs, age: 2800, spec: {resources: {requests: {cpu: "2", pods: "3"}}}}
   - &sold-out {t: {launch: [1, z1, z2]}, u: {launch: [1, z1]}}
 
 cases:
@@ -98,8 +103,34 @@ cases:
       gated: true
       claims: []
       failures: {t: {device: [1, z1]}}
-  a NodeClaim of Karpenter is never ended:
-    - {world: {nodeclaims: {c: {<<: *registered, age: 910, delegated: false}, d: {types: [t], age: 910}}, nodes: {n: *gated}}, gated: true, claims: [c, d]}
+  and so does one that dies before its driver:
+    - {world: {nodeclaims: {c: {<<: *registered, age: 800}}, nodes: {n: *dead}}}
+    - {world: {nodeclaims: {c: {<<: *registered, age: 910}}}, claims: [], failures: *absent}
+  but not under a job:
+    - world: {nodeclaims: {c: {<<: *registered, age: 910}}, nodes: {n: *dead}, pods: {job: *job}}
+      node: {dra-scheduler.dev/given-up: "true"}
+      failures: *absent
+    - {world: {}, gone: {pods: [job]}, mode: karpenter, node: {dra-scheduler.dev/given-up: "true"}, claims: [], failures: *absent}
+  a node whose missing devices come takes its failure back:
+    - world:
+        types: {t: {devices: {a: 2}, zones: [z1, z2, z3]}}
+        nodeclaims: {c: {<<: *registered, conditions: {Launched: "True", Registered: "True", Initialized: "True"}}}
+        nodes: {n: *open}
+        slices: *published
+      node: {dra-scheduler.dev/lacked-devices: "true"}
+      failures: {t: {device: [1, z1]}}
+    - {world: {slices: [{node: n, pool: n, devices: [a-0, a-1]}]}}
+  a NodeClaim of Karpenter ends only for a pod of ours that it would take, and only where we create NodeClaims:
+    - {world: {nodeclaims: {c: *overdue}, nodes: {n: *dead}, pods: {large: {<<: *asks, cpu: 3}, other: {<<: *asks, spec: {schedulerName: other}}}}}
+    - {world: {pods: {p: *asks}}, mode: gate}
+    - {world: {}, mode: own, claims: []}
+  under a job its node is cordoned instead, until it has recovered:
+    - world: {nodeclaims: {c: *overdue}, nodes: {n: *dead}, pods: {job: *job, p: *asks}}
+      node: &cordoned {dra-scheduler.dev/given-up: cordoned}
+      cordoned: true
+    - {world: {nodes: {n: {<<: *new-node, closed: true, metadata: {annotations: *cordoned}}}}}
+  it has more time than ours:
+    - {world: {nodeclaims: {c: {<<: *registered, age: 910, delegated: false, spec: {resources: {requests: {cpu: "2", pods: "3"}}}}, d: {types: [t], age: 910}}, nodes: {n: *gated}, pods: {q: *asks}}, gated: true, claims: [c, d]}
   a good node ends the row of failures:
     - {world: {types: {t: {status: {launchFailures: 3, launchRetryAfter: "2020-01-01T00:00:00Z"}}}}, claims: [], failures: {t: {launch: [3]}}}
     - {world: {nodeclaims: {c: *registered}, nodes: {n: *open}}}

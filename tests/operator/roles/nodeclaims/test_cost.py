@@ -26,7 +26,8 @@ from dra_scheduling.wire import KubernetesObject
 
 T = TypeVar("T", bound=Value)
 SECONDS = 60.0
-SINCE = "2026-01-01T00:00:00Z"
+SINCE = "2999-01-01T00:00:00Z"
+"""A future that no deadline is over in."""
 MANY = 300
 PATHS = {"NodeClaim": "/apis/karpenter.sh/v1/nodeclaims", "Node": "/api/v1/nodes"}
 DRIVER = "gpu.example.com"
@@ -131,8 +132,7 @@ def node_claim(name: str) -> Json:
 
 
 def node(name: str) -> Json:
-    # It has become ready in a future that no deadline is over in.
-    ready = {"type": "Ready", "status": "True", "lastTransitionTime": "2999-01-01T00:00:00Z"}
+    ready = {"type": "Ready", "status": "True", "lastTransitionTime": SINCE}
     return {
         "apiVersion": "v1",
         "kind": "Node",

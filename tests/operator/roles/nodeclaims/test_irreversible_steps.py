@@ -67,7 +67,7 @@ SLICE = f"{SLICES.path}/s", SPEC
     [
         (*TYPE, claim(), False),
         (*SLICE, claim(), False),
-        (*POD, claim(), True),
+        (*POD, claim(), False),
         (*POD, claim(deleted="2026-01-01T00:00:00Z"), False),
         (*TYPE, claim(deleted="2026-01-01T00:00:00Z"), True),
         (*NODE, claim(node_name=""), False),

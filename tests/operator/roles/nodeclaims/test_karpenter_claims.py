@@ -80,6 +80,7 @@ class Server(MemoryApi):
                 one.name for one in self.cache.of_kind(NodeClaim) if self._is_finished(one) and not node.is_being_set_up
             ],
             "gated": bool(node and node.spec.taints),
+            "cordoned": bool(node and node.spec.unschedulable),
             "claims": sorted(one.name for one in self.cache.of_kind(NodeClaim)),
             "failures": {name: rows for name, rows in failures.items() if rows},
         }
@@ -107,7 +108,7 @@ def _foreign(said: Json) -> Json:
 
 
 async def _reach(server: Server, step: Json) -> None:
-    wanted = {"node": {}, "finished": [], "gated": False, "claims": ["c"], "failures": {}}
+    wanted = {"node": {}, "finished": [], "gated": False, "cordoned": False, "claims": ["c"], "failures": {}}
     wanted |= {key: step[key] for key in wanted.keys() & step.keys()}
     deadline = time.monotonic() + SECONDS
     while server.state() != wanted and time.monotonic() < deadline:  # noqa: ASYNC110  the answer comes from many places

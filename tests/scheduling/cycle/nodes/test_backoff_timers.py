@@ -26,7 +26,7 @@ def told_to_wait() -> World:
     world = World()
     world.put(node_pool(), resting(world, 2, 3), cpu_pod("p"))
     message = said(world.rest())
-    assert "its instance types have failed to register as nodes lately, next try at 2026-01-01T00:02:00Z" in message
+    assert "its instance types have failed to become usable nodes lately, next try at 2026-01-01T00:02:00Z" in message
     return world
 
 

@@ -1,0 +1,259 @@
+"""The one table of the states in which a pod, a BindRequest or a NodeClaim waits for another party.
+
+The gate, the binder, the settings, the alerts and the doctor take their times and words from here, and the manual's
+table is generated from it. A new wait is a row here: with a deadline and a way out, or with the reason why it has none.
+"""
+
+import math
+from enum import StrEnum
+from typing import NamedTuple
+
+from dra_scheduling.model.crds.podgroups import DEFAULT_STALENESS_SECONDS
+
+
+class WaitKind(StrEnum):
+    """What is waited for. The value is the label `awaited` of the metrics."""
+
+    LAUNCH = "Launch"
+    REGISTRATION = "Registration"
+    READY_NODE = "ReadyNode"
+    STARTUP_TAINT = "StartupTaint"
+    DEVICE_PLUGIN = "DevicePlugin"
+    DRA_DRIVER = "DRADriver"
+    PROMISED_DEVICES = "PromisedDevices"
+    KARPENTERS_NODE = "KarpentersNode"
+    INITIALIZED_CONDITION = "InitializedCondition"
+    REPLACEMENT = "Replacement"
+    DRAIN = "Drain"
+    MACHINE_DELETION = "MachineDeletion"
+
+    BINDER = "Binder"
+    GANG_REQUESTS = "GangRequests"
+    BINDING_CONDITIONS = "BindingConditions"
+    VOLUMES = "Volumes"
+    OTHER_SCHEDULER = "OtherScheduler"
+    VICTIMS = "Victims"
+    DETACH = "Detach"
+
+    FAILING_NODES = "FailingNodes"
+    FOREIGN_TAINT = "ForeignTaint"
+    REPUBLISHED_SLICES = "RepublishedSlices"
+    TERMINATING_PODS = "TerminatingPods"
+    KARPENTERS_TURN = "KarpentersTurn"
+    ANNOUNCED_LAUNCH = "AnnouncedLaunch"
+    GANG_MEMBER = "GangMember"
+    CLAIM_CONTROLLER = "ClaimController"
+    OWN_OBJECTS = "OwnObjects"
+    KUBELET = "Kubelet"
+
+    @property
+    def rule(self) -> WaitRule:
+        """Its row of the table."""
+        return WAITS[self]
+
+    @property
+    def seconds(self) -> float:
+        """How long it may take with the default settings."""
+        return WAITS[self].seconds
+
+
+class WaitRule(NamedTuple):
+    """A row of the table. `since` says from when the `seconds` count; without a deadline, `then` says why not.
+
+    `reason` is that of the Event with which a NodeClaim is given up, and `remedy` is for one that is overdue.
+    """
+
+    who: str
+    what: str
+    then: str
+    seconds: float = math.inf
+    since: str = ""
+    setting: str = ""
+    reason: str = ""
+    remedy: str = ""
+
+
+_CLAIM, _REQUEST, _POD = "NodeClaim", "BindRequest", "pod"
+_BOOT_SECONDS = _GATE_SECONDS = 900.0
+_BINDING_SECONDS = 600.0
+_BOOT, _GATE = "DRA_REGISTRATION_TIMEOUT_SECONDS", "DRA_GATE_TIMEOUT_SECONDS"
+_BINDING = "DRA_BINDING_TIMEOUT_SECONDS"
+_GIVEN_UP, _UNDONE = "It is given up.", "The bind is undone, and the pod is scheduled again."
+_NODE_IS_THERE = "from the registration, or the last change of `Ready`"
+_REPAIR = (
+    "repair the node, or delete the NodeClaim. The role nodeclaims does that unless a job runs on the node, "
+    "or Karpenter planned it and no pod waits for it"
+)
+_NOT_ENDED = "see that the role nodeclaims runs, or Karpenter for its own NodeClaims"
+
+
+def _setup(what: str, reason: str, seconds: float = _GATE_SECONDS, setting: str = _GATE) -> WaitRule:
+    return WaitRule(_CLAIM, what, _GIVEN_UP, seconds, _NODE_IS_THERE, setting, reason, _REPAIR)
+
+
+WAITS: dict[WaitKind, WaitRule] = {
+    WaitKind.LAUNCH: WaitRule(
+        _CLAIM,
+        "a provider, Cluster API or Karpenter to launch its machine",
+        _GIVEN_UP,
+        300.0,
+        "from its creation, unless its InstanceType has a `launchTimeout`",
+        "DRA_LAUNCH_TIMEOUT_SECONDS",
+        "LaunchTimeout",
+        _NOT_ENDED,
+    ),
+    WaitKind.REGISTRATION: WaitRule(
+        _CLAIM,
+        "kubelet to register the node",
+        _GIVEN_UP,
+        _BOOT_SECONDS,
+        "from the launch",
+        _BOOT,
+        "RegistrationTimeout",
+        _NOT_ENDED,
+    ),
+    WaitKind.READY_NODE: _setup(
+        "the node to be ready, and without the taints of kubelet and cloud", "NodeReadyTimeout", _BOOT_SECONDS, _BOOT
+    ),
+    WaitKind.STARTUP_TAINT: _setup("an agent to remove a startup taint", "StartupTaintTimeout"),
+    WaitKind.DEVICE_PLUGIN: _setup("a device plugin to offer a requested resource", "ResourceTimeout"),
+    WaitKind.DRA_DRIVER: _setup("a DRA driver to publish its devices", "DRADriverPoolsTimeout"),
+    WaitKind.PROMISED_DEVICES: WaitRule(
+        _CLAIM,
+        "the rest of the promised devices, while its node is empty and its pod waits",
+        _GIVEN_UP,
+        _GATE_SECONDS,
+        "from the initialization",
+        _GATE,
+        "DevicesMissingTimeout",
+    ),
+    WaitKind.KARPENTERS_NODE: WaitRule(
+        _CLAIM,
+        "the set-up of a node that Karpenter planned",
+        "It is given up if a pod of this scheduler waits that it would take, since Karpenter launches no other.",
+        2 * _GATE_SECONDS + _BOOT_SECONDS,
+        "from the registration",
+        remedy=_REPAIR,
+    ),
+    WaitKind.INITIALIZED_CONDITION: WaitRule(
+        _CLAIM,
+        "the role `nodeclaims` or Karpenter to call a sound node initialized",
+        "Another node would need the same program.",
+        remedy=_NOT_ENDED,
+    ),
+    WaitKind.REPLACEMENT: WaitRule(
+        _CLAIM,
+        "the replacement of its node, before a disruption",
+        "The old node stays (`DisruptionGivenUp`).",
+        3_600.0,
+        "beyond the type's `launchTimeout`",
+    ),
+    WaitKind.DRAIN: WaitRule(
+        _CLAIM,
+        "the drain of its node",
+        "Budgets and `karpenter.sh/do-not-disrupt` protect running work, unless the NodePool has a "
+        "`terminationGracePeriod`. A terminating pod is awaited for a minute beyond its grace period.",
+    ),
+    WaitKind.MACHINE_DELETION: WaitRule(
+        _CLAIM,
+        "a provider, Cluster API or Karpenter to delete its machine",
+        "Without the NodeClaim, nothing would show a machine that is still paid for. It counts towards its "
+        "NodePool's limits.",
+        remedy="see that its provider runs, and look for the machine in the cloud",
+    ),
+    WaitKind.BINDER: WaitRule(
+        _REQUEST,
+        "the binder",
+        "Another node would need the binder too. A standby takes over, and `DraSchedulerNoLeader` fires if none does.",
+        remedy="see that the role binder runs, and read its log",
+    ),
+    WaitKind.GANG_REQUESTS: WaitRule(
+        _REQUEST, "the other BindRequests of its gang", "The gang is scheduled again.", 30.0, "from the last that came"
+    ),
+    WaitKind.BINDING_CONDITIONS: WaitRule(
+        _REQUEST, "a driver to meet binding conditions", _UNDONE, _BINDING_SECONDS, "across restarts", _BINDING
+    ),
+    WaitKind.VOLUMES: WaitRule(
+        _REQUEST, "a provisioner to bind its volumes", _UNDONE, _BINDING_SECONDS, "across restarts", _BINDING
+    ),
+    WaitKind.OTHER_SCHEDULER: WaitRule(
+        _REQUEST, "another scheduler's pod that may be on its way to its room", _UNDONE, _BINDING_SECONDS, "", _BINDING
+    ),
+    WaitKind.VICTIMS: WaitRule(
+        _REQUEST,
+        "its victims to end, and their claims to be released",
+        "The job searches again.",
+        60.0,
+        "beyond their grace period",
+    ),
+    WaitKind.DETACH: WaitRule(
+        _REQUEST,
+        "its victims' volumes to be detached, at an attach limit",
+        "The job searches again.",
+        300.0,
+        "beyond the wait for the victims",
+    ),
+    WaitKind.FAILING_NODES: WaitRule(
+        _POD,
+        "nodes on which its binds keep failing",
+        "They are tried again, unless it has got a reservation, victims or a new node meanwhile.",
+        300.0,
+        "at most",
+    ),
+    WaitKind.FOREIGN_TAINT: WaitRule(
+        _POD,
+        "the end of a taint that its new node did not get from its NodePool",
+        "Another node is planned.",
+        _GATE_SECONDS,
+        _NODE_IS_THERE,
+        _GATE,
+    ),
+    WaitKind.REPUBLISHED_SLICES: WaitRule(
+        _POD,
+        "a ready node's driver to publish its lost slices again",
+        "A new node is planned.",
+        180.0,
+        setting="DRA_REPUBLISH_TIMEOUT_SECONDS",
+    ),
+    WaitKind.TERMINATING_PODS: WaitRule(
+        _POD, "terminating pods, in place of a new node", "A new node is planned.", 60.0, "beyond their grace period"
+    ),
+    WaitKind.KARPENTERS_TURN: WaitRule(
+        _POD,
+        "a node of Karpenter, to which it was left",
+        "A node is planned in a NodePool of this scheduler, if one suits it.",
+        900.0,
+    ),
+    WaitKind.ANNOUNCED_LAUNCH: WaitRule(
+        _POD,
+        "a launch that an autoscaler has announced for its gang",
+        "The gang no longer counts on that node.",
+        1_200.0,
+        "and one more, in which a failed launch can be repeated",
+    ),
+    WaitKind.GANG_MEMBER: WaitRule(
+        _POD,
+        "a controller to replace a lost member of its running gang",
+        "The gang is evicted as stale. A launch gives it up to 20 minutes more.",
+        DEFAULT_STALENESS_SECONDS,
+        setting="DRA_STALENESS_SECONDS",
+    ),
+    WaitKind.CLAIM_CONTROLLER: WaitRule(
+        _POD,
+        "Kubernetes to create its ResourceClaims, or to bind its volumes with `Immediate` binding",
+        "No other node would help. Its condition names the claim, and after a minute it asks for no fair share.",
+    ),
+    WaitKind.OWN_OBJECTS: WaitRule(
+        _POD,
+        "its scheduling gates, Kueue, its PodGroup or the other pods of its gang",
+        "Their owner decides, and no other node would help. Its condition says what is missing.",
+    ),
+    WaitKind.KUBELET: WaitRule(
+        _POD,
+        "kubelet and the drivers to start it, once it is bound",
+        "A large image looks the same as a hung node, and only an eviction would end the wait. "
+        "`DRA_READY_SECONDS` sets a deadline for gangs, and Kubernetes evicts the pods of a dead node.",
+    ),
+}
+OVERDUE_SECONDS = 3_600.0
+"""A wait that has no deadline but a `remedy` is reported after so long."""

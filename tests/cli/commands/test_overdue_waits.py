@@ -1,0 +1,72 @@
+"""What `dra doctor` and `dra explain` say of waits for other parties."""
+
+import pytest
+import yaml
+
+from dra_builders.karpenter import GPU, STUCK, their_claim
+from dra_builders.worlds import manifests
+from dra_cases.command import dra
+from dra_cli.commands.doctor.stranded_checks import failing_types, overdue_binds, overdue_nodeclaims
+from dra_operator.settings import Settings
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.wire import read, read_as
+
+JOINED = "2030-01-01T00:00:00Z"
+UP = [
+    {"type": kind, "status": "True", "reason": kind, "lastTransitionTime": JOINED}
+    for kind in ("Launched", "Registered")
+]
+NODE = {"labels": {"pool": "default"}, "machine": "m", "status": {"conditions": [{"type": "Ready", "status": "True"}]}}
+OURS = {"node": "n", "machine": "m", "spec": {"resources": {"requests": {GPU: "1"}}}, "status": {"conditions": UP}}
+THEIRS = their_claim({GPU: "1"}, node="n", machine="m", status={"conditions": [*UP, STUCK]})
+SETTINGS = Settings.from_environment({"DRA_ROLES": "nodeclaims"})
+LACKS = f'NodeClaim c (node n offers no "{GPU}" yet) has waited too long for'
+
+
+def after(minutes):
+    return seconds_of(JOINED) + 60 * minutes
+
+
+@pytest.mark.parametrize(
+    ("claim", "slices", "minutes", "said"),
+    [
+        (OURS, [], 14, []),
+        (OURS, [], 17, [f"{LACKS} a device plugin to offer a requested resource"]),
+        (THEIRS, [], 44, []),
+        (THEIRS, [], 47, [f"{LACKS} the set-up of a node that Karpenter planned"]),
+        (THEIRS, [{"node": "n", "devices": ["a-0"]}], 600, []),
+    ],
+)
+def test_doctor_names_nodeclaims_that_wait_beyond_their_deadline(claim, slices, minutes, said):
+    objects = map(read, manifests({"nodes": {"n": NODE}, "nodeclaims": {"c": claim}, "slices": slices}))
+
+    assert [one.message for one in overdue_nodeclaims(objects, SETTINGS, after(minutes))] == said
+
+
+def test_doctor_names_a_type_while_it_is_avoided_for_its_nodes():
+    status = {"registrationFailures": 1, "registrationRetryAfter": JOINED, "launchRetryAfter": JOINED}
+    objects = list(map(read, manifests({"types": {"t": {"status": status}}})))
+
+    (found,) = failing_types(objects, after(-1))
+
+    assert found.message == f"InstanceType t is avoided until {JOINED}: its machines failed to become usable nodes"
+    assert not list(failing_types(objects, after(1)))
+
+
+@pytest.mark.parametrize(("phase", "minutes", "late"), [("", 71, [("a/p",)]), ("", 69, []), ("Succeeded", 71, [])])
+def test_doctor_names_bind_requests_that_no_binder_ends(phase, minutes, late):
+    meta = {"namespace": "a", "name": "p", "creationTimestamp": JOINED}
+    raw = {"metadata": meta, "spec": {"podName": "p", "selectedNode": "n"}, "status": {"phase": phase}}
+
+    assert [one.details for one in overdue_binds([read_as(BindRequest, raw)], SETTINGS, after(minutes))] == late
+
+
+def test_explain_says_what_the_new_node_of_a_pod_lacks():
+    lacking = {**STUCK, "lastTransitionTime": JOINED, "message": f'node n offers no "{GPU}" yet'}
+    claim = {**OURS, "node": "n1", "pods": ["p"], "status": {"conditions": [*UP, lacking]}}
+    world = {"pools": {"default": {}}, "nodes": {"n1": NODE}, "nodeclaims": {"c": claim}, "pods": {"p": {}}}
+
+    said = dra("explain", "pod", "p", "-f", "-", "-o", "table", text=yaml.safe_dump_all(manifests(world)))
+
+    assert f'and is not set up: node n offers no "{GPU}" yet' in " ".join(said.out.split())
