@@ -51,6 +51,11 @@ def room_left(whole: Mapping[str, int], driver: str, consumed: Mapping[str, int]
     return {name: total - used.get(name, 0) for name, total in whole.items()}
 
 
+def is_consumable(capacity: DeviceCapacity) -> bool:
+    """Whether a request can take more than nothing of it."""
+    return 0 < (_amount(capacity, 1) or 0) <= capacity.value.nano
+
+
 def _amount(capacity: DeviceCapacity, asked: int | None) -> int | None:
     policy = capacity.request_policy
     if policy is None:

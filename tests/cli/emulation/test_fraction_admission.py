@@ -42,11 +42,14 @@ BY_MEMORY = {"memory": capacity("80Gi")}
 UNLIMITED = {"memory": capacity("80Gi", "0", "0")}
 FOUR_SHARES = UNLIMITED | {"shares": capacity("4", "1", "1", "1")}
 WITH_COMPUTE = BY_MEMORY | {"compute": capacity("100", None, "1", "1")}
+ONLY_ZERO = {"value": "132", "requestPolicy": {"default": "0", "validValues": ["0"]}}
+UP_TO_ZERO = {"value": "7", "requestPolicy": {"default": "0", "validRange": {"min": "0", "max": "0"}}}
+BESIDE_DYNAMIC_MIG = BY_MEMORY | {"multiprocessors": ONLY_ZERO, "decoders": UP_TO_ZERO}
 
 
 def node(name, gpus=1, has=BY_MEMORY, driver=DRIVER):
     status = {"capacity": {"cpu": "64"}, "conditions": [{"type": "Ready", "status": "True"}]}
-    shared = {"allowMultipleAllocations": True, "capacity": has} if has else {}
+    shared = {"allowMultipleAllocations": True, "capacity": has} if has is not None else {}
     devices = [{"name": f"gpu-{number}", **shared} for number in range(gpus)]
     pool = {"name": name, "generation": 1, "resourceSliceCount": 1}
     spec = {"driver": driver, "nodeName": name, "pool": pool, "devices": devices}
@@ -136,6 +139,9 @@ def command(tmp_path):
         (BY_MEMORY, ".3", 3, 0.9),
         ({"memory": capacity("81559Mi")}, "0.25", 4, 1),
         (BY_MEMORY, {"gpu-memory": "30720"}, 2, 0.75),
+        (BESIDE_DYNAMIC_MIG, "0.25", 4, 1),
+        (BESIDE_DYNAMIC_MIG, {"gpu-memory": "30720"}, 2, 0.75),
+        (BESIDE_DYNAMIC_MIG | FOUR_SHARES, "0.1", 4, 1),
         (UNLIMITED, "0.5", 2, 1),
         (FOUR_SHARES, "0.5", 2, 1),
         (FOUR_SHARES, "0.1", 4, 1),
@@ -156,6 +162,27 @@ def test_a_fraction_is_that_part_of_each_size_of_gpu():
 
     taken = Counter((one.pool, str(one.consumed_capacity["memory"])) for one in run.results)
     assert (taken, run.charged()) == ({("big", "40Gi"): 2, ("small", "20Gi"): 2}, 2)
+
+
+@pytest.mark.parametrize("asks", ["0.25", {"gpu-memory": "20480"}])
+def test_a_card_whose_other_capacities_can_be_consumed_is_shared_beside_one_whose_cannot(asks):
+    older = BY_MEMORY | {"multiprocessors": {"value": "132"}, "decoders": {"value": "8"}}
+    nodes = (*node("new", has=BESIDE_DYNAMIC_MIG), *node("old", has=older))
+
+    run = Run(queue(), *nodes, *(pod(f"p{number}", asks) for number in range(9)))
+
+    assert (Counter(run.bound.values()), run.charged()) == ({"new": 4, "old": 4}, 2)
+
+
+@pytest.mark.parametrize("has", [{}, {"multiprocessors": ONLY_ZERO}])
+@pytest.mark.parametrize("asks", ["0.25", {"gpu-memory": "1024"}])
+def test_a_pod_says_that_a_shareable_gpu_publishes_no_memory(command, has, asks):
+    objects = (queue(), *node("n", has=has), pod("p", asks))
+
+    [pending] = command("simulate", *objects)["pending"]
+
+    assert "is shareable, but publishes no memory" in pending["message"]
+    assert Run(*objects, *node("other")).bound == {"p": "other"}
 
 
 def test_the_named_container_gets_a_share_of_several_gpus():
