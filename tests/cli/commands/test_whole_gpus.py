@@ -121,3 +121,28 @@ def test_check_and_doctor_warn_once_of_such_a_driver(mode):
     assert len(checked) == len(remedies) == (mode in {"number", "unlimited"})
     assert all(line.startswith("warning ResourceSlice m $.spec.devices[0].capacity") for line in checked)
     assert all("consumableShares=memory" in line for line in (*checked, *remedies))
+
+
+@pytest.mark.parametrize(
+    ("driver", "fields", "is_warned"),
+    [
+        (DRIVER, {"attributes": {"type": {"string": "gpu"}}}, True),
+        ("gpu.example.com", {}, True),
+        (DRIVER, {"allowMultipleAllocations": False}, False),
+        (DRIVER, {"attributes": {"type": {"string": "admin"}}}, False),
+        ("net.example.com", {}, False),
+    ],
+)
+def test_check_and_doctor_warn_once_of_a_shareable_gpu_without_capacity(driver, fields, is_warned):
+    slices = [slice_of(name, "memory", "a") for name in "nm"]
+    for spec in (one["spec"] for one in slices):
+        spec["driver"] = driver
+        spec["devices"].append({"name": "bare", "allowMultipleAllocations": True, **fields})
+    problem = f"with driver {driver}, a GPU is shareable but publishes no capacity"
+
+    checked = findings("\n---\n".join(map(json.dumps, slices)))
+    diagnoses = diagnoses_of([read_as(ResourceSlice, one) for one in slices], DEFAULT_FEATURES)
+
+    expected = f"warning ResourceSlice m $.spec.devices[1].capacity: {problem}"
+    assert [line[: len(expected)] for line in checked] == [expected] * is_warned
+    assert sum(one.message.startswith(problem) for one in diagnoses) == is_warned

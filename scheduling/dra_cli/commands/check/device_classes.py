@@ -68,13 +68,13 @@ def uncounted_gpu_drivers(device_class: DeviceClass, cluster: Cluster) -> list[s
         return []
     expressions, found = expressions_of(device_class.spec.selectors), set[str]()
     for spec in (one.spec for one in cluster.pools.slices()):
-        gpus = (one for one in spec.devices if spec.driver not in found and _is_gpu(spec.driver, one))
+        gpus = (one for one in spec.devices if spec.driver not in found and is_gpu(spec.driver, one))
         if any(selects(expressions, device_view(spec.driver, one)) for one in gpus):
             found.add(spec.driver)
     return sorted(found)
 
 
-def _is_gpu(driver: str, device: Device) -> bool:
+def is_gpu(driver: str, device: Device) -> bool:
     """Whether its type, or without one its driver, has a word for an accelerator, as HAMi's have, or it runs CUDA."""
     kind = device.attributes.get("type")
     words = re.split(r"[-._]", ((kind and kind.string) or driver).lower())

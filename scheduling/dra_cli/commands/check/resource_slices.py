@@ -4,8 +4,10 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
+from dra_cli.commands.check.device_classes import is_gpu
 from dra_cli.commands.check.findings import Remark, Remarks, error, warning
 from dra_scheduling.basics.features import PARTITIONABLE_DEVICES, Features
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.devices import INCOMPLETE, PoolIndex
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import portion, shared_by_default, sizes_of
@@ -14,8 +16,23 @@ from dra_scheduling.model.slices import Device, ResourceSlice
 from kube_cel.quantity import Quantity
 
 Found = Mapping[str, tuple[Remark, ...]]
-SHARED_BY_DEFAULT = "a request for a whole device gets only a share, so other pods may run on the same card"
-WHOLE_BY_DEFAULT = "let a request without capacity take all memory (NVIDIA's driver: consumableShares=memory)"
+
+
+class SharingTrap(NamedTuple):
+    """Why a pod that asks for a whole card may have to share it, and what helps."""
+
+    problem: str
+    remedy: str
+
+
+SHARED_BY_DEFAULT = SharingTrap(
+    "a request for a whole device gets only a share, so other pods may run on the same card",
+    "let a request without capacity take all memory (NVIDIA's driver: consumableShares=memory)",
+)
+WITHOUT_CAPACITY = SharingTrap(
+    "a GPU is shareable but publishes no capacity, so any number of pods that ask for a whole one may get it",
+    "turn off consumable shares in the driver of such nodes",
+)
 
 
 def slice_remarks(value: ResourceSlice) -> Remarks:
@@ -54,15 +71,25 @@ class SliceRemark(NamedTuple):
 
 
 def sharing_remarks(slices: Iterable[ResourceSlice]) -> Found:
-    """Return a warning for each driver that makes a share of a whole card, by the name of its first such slice."""
-    found: dict[str, SliceRemark] = {}
+    """Return a warning for each trap of each driver, by the name of its first slice with that trap."""
+    found: dict[tuple[str, SharingTrap], SliceRemark] = {}
     for value in sorted(slices, key=lambda value: value.metadata.name):
         driver = value.spec.driver
-        if driver not in found and (cards := shared_by_default(sizes_of(driver, value.spec.devices))):
-            message = f"with driver {driver}, {SHARED_BY_DEFAULT}: {WHOLE_BY_DEFAULT}"
-            path = f"$.spec.devices[{min(members(cards))}].capacity"
-            found[driver] = SliceRemark(value.metadata.name, warning(path, message))
-    return {one.name: (one.remark,) for one in found.values()}
+        for trap, number in sharing_traps(value):
+            remark = warning(f"$.spec.devices[{number}].capacity", f"with driver {driver}, {': '.join(trap)}")
+            found.setdefault((driver, trap), SliceRemark(value.metadata.name, remark))
+    return {name: tuple(remarks) for name, remarks in grouped(found.values()).items()}
+
+
+def sharing_traps(value: ResourceSlice) -> Iterator[tuple[SharingTrap, int]]:
+    """Yield each trap of a slice, with the number of its first device that has it."""
+    driver, devices = value.spec.driver, value.spec.devices
+    if cards := shared_by_default(sizes_of(driver, devices)):
+        yield SHARED_BY_DEFAULT, min(members(cards))
+    for number, device in enumerate(devices):
+        if device.allow_multiple_allocations and not device.capacity and is_gpu(driver, device):
+            yield WITHOUT_CAPACITY, number
+            return
 
 
 def pool_remarks(slices: Iterable[ResourceSlice], features: Features) -> Found:

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from dra_cli.commands.check.device_classes import uncounted_gpu_drivers
 from dra_cli.commands.check.offered_devices import OfferedDevices, selected
-from dra_cli.commands.check.resource_slices import SHARED_BY_DEFAULT, WHOLE_BY_DEFAULT, sharing_remarks
+from dra_cli.commands.check.resource_slices import sharing_traps
 from dra_cli.commands.check.two_ways import ONE_WAY, announcers
 from dra_cli.commands.check.uncounted_resources import uncounted_text
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
@@ -116,8 +116,8 @@ def diagnoses_of(objects: Sequence[KubernetesObject], features: Features) -> lis
         selecting = sorted(one.metadata.name for one in classes if _selects(one, offer))
         unused -= set(selecting)
         found += [_of_driver(driver, slices, offer.everything.count, selecting), *_of_pools(driver, slices, features)]
-        if sharing_remarks(slices):
-            found.append(Diagnosis(Health.WARNING, f"with driver {driver}, {SHARED_BY_DEFAULT}", WHOLE_BY_DEFAULT))
+        traps = sorted({trap for one in slices for trap, _ in sharing_traps(one)})
+        found += (Diagnosis(Health.WARNING, f"with driver {driver}, {one.problem}", one.remedy) for one in traps)
     if names := tuple(sorted(unused)):
         remedy = "if such devices should exist, install their driver; `dra dump | dra check -` examines the selectors"
         found.append(Diagnosis(Health.NOTE, f"no device is selected by DeviceClass {some_of(names)}", remedy, names))
