@@ -145,7 +145,7 @@ def claim_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
         "age": age_text(report.created, snapshot.now),
         "queue": claim_queue(claim.key, cluster.charges.book()),
         "pods": request.paged(lines, parameter="pods", keys=POD_KEYS),
-        "unpublished": sorted(set(report.devices) - {DeviceID(*one[:3]) for one in entries}),
+        "unpublished": sorted({one for one in report.devices if cluster.pools.device(one) is None}),
     }
     return Rendering("claim.html", values | _devices(snapshot, request, entries))
 

@@ -8,19 +8,25 @@ from dra_scheduling.basics.features import DEVICE_TAINT_RULES, DEVICE_TAINTS
 from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.basics.unknown_fields import field_problem
+from dra_scheduling.charges.device_measure import alternatives_of
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Holder, Ledger, holder_of, special_holder
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.extended_resources.resource_names import is_cpu_pod
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
+from dra_scheduling.model.claims import (
+    DeviceRequestAllocationResult,
+    DeviceSubRequest,
+    ExactDeviceRequest,
+    ResourceClaim,
+)
 from dra_scheduling.model.device_faults import CLAIM_PREFIX, DeviceFault, GuardState, health_fault, unhealthy_resources
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule, DeviceTaintSelector
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.node_faults import FaultMarks
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Node, Pod, claim_keys
-from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
 
@@ -28,11 +34,18 @@ ANY_POOL = "*"
 
 
 class FaultyPods:
-    """The faults of bound pods, terminating ones included. Without any taint, a change costs next to nothing."""
+    """The faults of bound pods, terminating ones included. Without any fault, a change costs next to nothing."""
 
     def __init__(
-        self, pools: PoolIndex, ledger: Ledger, claims: ClaimBook, placements: Commitments, jobs: JobIndex
+        self,
+        pools: PoolIndex,
+        ledger: Ledger,
+        claims: ClaimBook,
+        placements: Commitments,
+        jobs: JobIndex,
+        gpu_classes: Callable[[], Iterable[DeviceClass]],
     ) -> None:
+        self._gpu_classes, self._lacking = gpu_classes, pools.lacking
         self._pools, self._ledger, self._claims, self._placements, self._jobs = pools, ledger, claims, placements, jobs
         self.pods: dict[ObjectKey, tuple[DeviceFault, ...]] = {}
         self.marks = FaultMarks()
@@ -68,6 +81,13 @@ class FaultyPods:
         """Return the faults of the pods that use a claim."""
         return [one for key in self._users.get(holder, ()) for one in self.pods[key]]
 
+    def nodes_missing(self, device: DeviceID) -> set[str]:
+        """Return the nodes of the pods under which the device has left its slice."""
+        holders = self._ledger.holders(device) | self._ledger.sharers(device)
+        users = {key for holder in holders for key in self._users.get(holder, ())}
+        fault = DeviceFault(device=device, is_unpublished=True)
+        return {self._placements.pods[key].spec.node_name for key in users if fault in self.pods[key]}
+
     def taints(self, device: DeviceID) -> list[DeviceFault]:
         """Return the taints of a device, of any effect. A rule also holds for a device that is published no more."""
         published = self._pools.device(device) if device.pool_key in self._slices_by_pool else None
@@ -100,10 +120,11 @@ class FaultyPods:
             return
         has_statuses = pod.status.container_statuses or pod.status.init_container_statuses
         is_suspect = self._rules or self._slices or key in self.pods or pod.spec.node_name in self.nodes
-        if is_suspect or (has_statuses and any(unhealthy_resources(pod))):
+        if is_suspect or self._lacking or (has_statuses and any(unhealthy_resources(pod))):
             claims = self._claims_of(pod)
             of_devices = (*self._taint_faults(claims.values()), *_health_faults(pod, claims))
-            faults = dict.fromkeys((*of_devices, *self._node_faults(pod, claims.values())))
+            lost = self._lost_gpus(pod, claims.values()) if self._lacking else ()
+            faults = dict.fromkeys((*of_devices, *lost, *self._node_faults(pod, claims.values())))
             # Also the claims that are still to come: they say which device is unhealthy.
             holders = {*map(str, claim_keys(pod).values()), special_holder(pod.metadata.uid)} if faults else set()
             self._set(key, pod.metadata.uid, tuple(faults), holders)
@@ -117,18 +138,30 @@ class FaultyPods:
 
     def claim_changed(self, before: ResourceClaim | None, claim: ResourceClaim | None) -> None:
         """Follow a claim that the cluster has taken in or forgotten."""
-        if self._rules or self._slices or self.pods:
+        if self._rules or self._slices or self._lacking or self.pods:
             pods = {key for one in (before, claim) if one for key in self._users.get(holder_of(one), ())}
-            if claim is not None and any(self.taints(one.device_id) for one in working_devices(claim)):
+            if before is not None and self._lacking:
+                for pool in self._lacking.intersection(one.device_id.pool_key for one in working_devices(before)):
+                    self._pools.review(pool, self._ledger)
+            if claim is not None and any(self._is_suspect(one.device_id) for one in working_devices(claim)):
                 pods.update(self._consumers(claim))
             self._reread(pods)
+
+    def classes_changed(self) -> None:
+        """Follow the DeviceClasses, which say whether a device that is gone was a GPU."""
+        for pool in sorted(self._lacking):
+            self._retaint(DeviceTaintSelector(*pool))
 
     def slice_changed(self, name: str, before: PoolKey | None, value: ResourceSlice | None) -> None:
         """Follow a slice, which was in the pool `before`. Even one without taints may end a generation with some."""
         pool = None if value is None else PoolKey(value.spec.driver, value.spec.pool.name)
         is_tainted = value is not None and any(one.taints for one in value.spec.devices)
         now = pool if is_tainted and self._pools.features.has(DEVICE_TAINTS) else None
-        touched = {one for one in (before, pool) if one and (one == now or self.may_be_tainted(one))}
+        touched = {
+            one
+            for one in {before, pool}
+            if one and (self._pools.review(one, self._ledger) or one == now or self.may_be_tainted(one))
+        }
         move_member(self._slices_by_pool, name, self._slices.get(name), now)
         exchange(self._slices, name, now)
         for key in sorted(touched):
@@ -149,6 +182,9 @@ class FaultyPods:
         move_member(self._rules_by_pool, name, *(None if one is None else one.pool or ANY_POOL for one in selectors))
         for selector in filter(None, selectors):
             self._retaint(selector)
+
+    def _is_suspect(self, device: DeviceID) -> bool:
+        return device.pool_key in self._lacking or bool(self.taints(device))
 
     def _retaint(self, selector: DeviceTaintSelector) -> None:
         """Read the pods again that have one of these devices."""
@@ -202,6 +238,20 @@ class FaultyPods:
                         is_tolerated = _is_tolerated(one, claim, result)
                         yield replace(one, is_tolerated=is_tolerated, is_claim_shared=claim.is_shared)
 
+    def _lost_gpus(self, pod: Pod, claims: Iterable[ResourceClaim]) -> Iterator[DeviceFault]:
+        """Yield the GPUs that have left their slices.
+
+        That is no fault of other devices: a driver may stop publishing a network device that it has moved into a pod,
+        or one that it has attached from a fabric.
+        """
+        for claim in claims:
+            for result in working_devices(claim):
+                if result.binding_conditions or not self._pools.has_lost(result.device_id, pod.spec.node_name):
+                    continue
+                asked = {one.device_class_name for one in _requests_for(claim, result)}
+                if any(one.metadata.name in asked for one in self._gpu_classes()):
+                    yield DeviceFault(device=result.device_id, is_unpublished=True)
+
     def _node_faults(self, pod: Pod, claims: Iterable[ResourceClaim]) -> Iterator[DeviceFault]:
         node = pod.spec.node_name
         if node not in self.nodes or is_cpu_pod(pod):
@@ -238,11 +288,20 @@ def working_devices(claim: ResourceClaim) -> list[DeviceRequestAllocationResult]
     return [one for one in allocation.devices.results if not one.admin_access] if allocation else []
 
 
+def _requests_for(
+    claim: ResourceClaim, result: DeviceRequestAllocationResult
+) -> list[ExactDeviceRequest | DeviceSubRequest]:
+    """Return the request or alternative that the device serves, if the claim has it."""
+    return [
+        one
+        for request in claim.spec.devices.requests
+        for name, one in alternatives_of(request)
+        if name == result.request
+    ]
+
+
 def _is_tolerated(fault: DeviceFault, claim: ResourceClaim, result: DeviceRequestAllocationResult) -> bool:
-    name, _, alternative = result.request.partition("/")
-    requests = [one for one in claim.spec.devices.requests if one.name == name]
-    asked = [one.exactly.tolerations for one in requests if one.exactly]
-    asked += (sub.tolerations for one in requests for sub in one.first_available if sub.name == alternative)
+    asked = (one.tolerations for one in _requests_for(claim, result))
     tolerations = (one for some in (result.tolerations, *asked) for one in some)
     return (taint := fault.taint) is not None and any(one.tolerates(taint) for one in tolerations)
 

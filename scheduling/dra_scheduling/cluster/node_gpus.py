@@ -1,6 +1,6 @@
 """The GPUs of a node, be they a device plugin's or a DRA driver's, and whether one pod has them all."""
 
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterator, Mapping
 from contextlib import suppress
 
 from dra_scheduling.allocation.claims.validation import class_selector_texts
@@ -8,8 +8,11 @@ from dra_scheduling.basics.resources import in_base_units
 from dra_scheduling.charges.device_measure import classes_of, counts_for
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.cluster.faulty_pods import working_devices
+from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.device_criteria import DeviceCriteria, device_criteria, selection
+from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.devices.pool_shares import PARENT, UUID
+from dra_scheduling.devices.product_names import device_model
 from dra_scheduling.model.claims import DeviceRequestAllocationResult
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.node_selectors import Toleration
@@ -46,7 +49,7 @@ class NodeGpus:
         """Whether the bound pod has all GPUs of its node, each as a whole, so that a faulty one is surely its own."""
         if (state := self._cluster.nodes.get(pod.spec.node_name)) is None:
             return False
-        pools = set(self._pools(state))
+        pools = {pool.key: self._without_gpu(pool) for pool in self._pools(state)}
         others = (one for one in self._cluster.placements.pods_on(state.node.name) if one.key != pod.key)
         if any(self._of_plugin(state, one) or self._of_pools(pools, one) for one in others if one.spec.node_name):
             return False
@@ -57,22 +60,34 @@ class NodeGpus:
         whole = [one.device_id for one in self._of_pools(pools, pod) if not one.share_id]
         mine = {(id_.pool_key, card_of(one)) for id_, one in self._published(whole) if PARENT not in one.attributes}
         found = filter(None, map(self._cluster.pools.find, pools))
-        every = [DeviceID(*pool.key, name) for pool in found for name in pool.current.homes]
+        every = [DeviceID(*pool.key, name) for pool in found for name in pool.current.homes.keys() - pools[pool.key]]
         return bool(mine) and all((id_.pool_key, card_of(one)) in mine for id_, one in self._published(every))
 
     def _published(self, devices: list[DeviceID]) -> Iterator[tuple[DeviceID, Device]]:
         return ((one, device) for one in devices if (device := self._cluster.pools.device(one)))
 
-    def _pools(self, state: NodeState) -> Iterator[PoolKey]:
+    def _pools(self, state: NodeState) -> Iterator[PoolOnNode]:
         pools = self._cluster.pools
         own = (one for one in pools.on_node(state.place) if not pools.is_shared(one.key))
-        return (pool.key for pool in own if any(pool.verdict(one).matching for one in self._criteria))
+        return (pool for pool in own if any(pool.verdict(one).matching for one in self._criteria))
+
+    def _without_gpu(self, pool: PoolOnNode) -> set[str]:
+        """Return the names of the devices that are no GPUs. A card that no quota counts can still be the faulty one."""
+        uncounted = pool.everything
+        for criteria in self._criteria:
+            uncounted &= ~pool.verdict(criteria).matching
+        return {device.name for device in map(pool.device, members(uncounted)) if not _is_of_card(device)}
 
     def _of_plugin(self, state: NodeState, pod: Pod) -> dict[str, int]:
         if (charge := state.charges.get(pod.metadata.uid)) is None:
             return {}
         return {name: charge.amounts[name] for name in charge.from_plugin if counts_for(self._gpu, name)}
 
-    def _of_pools(self, pools: set[PoolKey], pod: Pod) -> list[DeviceRequestAllocationResult]:
-        claims = self._cluster.claims.of_pod(pod)
-        return [one for claim in claims for one in working_devices(claim) if one.device_id.pool_key in pools]
+    def _of_pools(self, pools: Mapping[PoolKey, set[str]], pod: Pod) -> list[DeviceRequestAllocationResult]:
+        """Return the pod's GPUs, published or not, given the other devices of each pool."""
+        results = (one for claim in self._cluster.claims.of_pod(pod) for one in working_devices(claim))
+        return [one for one in results if (key := one.device_id.pool_key) in pools and one.device not in pools[key]]
+
+
+def _is_of_card(device: Device) -> bool:
+    return bool(device.consumes_counters or PARENT in device.attributes or device_model(device.attributes)[0])

@@ -50,6 +50,7 @@ class PoolShares:
     def __init__(self, pool: PoolOnNode) -> None:
         self.pool, self.version = pool, pool.pool.version
         own = pool.pinned & pool.verdict(device_criteria(selection(()))).usable if pool.pool.problem is None else 0
+        own &= pool.hardware
         self._capacities, measured = _capacities_of(pool.sizes, own & pool.shareable) if pool.shareable else ({}, 0)
         # A shareable device without capacities serves any number of pods, so it is never used up.
         self.own = own & ~pool.shareable | measured

@@ -23,6 +23,7 @@ from dra_scheduling.devices.indexed_slice import (
 from dra_scheduling.devices.ledger import Charge, CounterKey, TakenDevices
 from dra_scheduling.devices.node_view import PoolOnNode, PoolProblem
 from dra_scheduling.devices.partitionable_devices import CounterBook, CounterState
+from dra_scheduling.devices.product_names import is_admin_device
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.slices import Device
 
@@ -224,6 +225,16 @@ class Pool:
     def reach(self) -> Reach:
         """The nodes that any slice of the pool could be reached from."""
         return EVERY_NODE if self.wide else Reach(frozenset(self.nodes))
+
+    @property
+    def hardware(self) -> list[Device]:
+        """The devices of the present generation, except those that only give monitors access to the others."""
+        return [one for part in self.current.slices.values() for one in part.devices if not is_admin_device(one)]
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether a device that it lacks is gone. A driver that starts may publish an empty first generation."""
+        return self.problem is None and (bool(self.current.homes) or self.current.number > 1)
 
     @property
     def validity(self) -> tuple[int, str]:

@@ -1,11 +1,11 @@
-"""The name of a device's product, from its attributes or from the labels of its node."""
+"""What a device is: the name of its product, from its attributes or from the labels of its node."""
 
 from collections.abc import Mapping
 from functools import lru_cache
 
 import msgspec
 
-from dra_scheduling.model.slices import DeviceAttribute
+from dra_scheduling.model.slices import Device, DeviceAttribute
 
 MODEL_ATTRIBUTES = ("productName", "modelName", "model", "product")
 MODEL_LABELS = (
@@ -30,6 +30,11 @@ def device_model(attributes: Mapping[str, DeviceAttribute]) -> tuple[str, str]:
         attribute_text(attributes[name]) if name else "" for name in model_attributes(tuple(attributes))
     ]
     return f"{product} {profile}".strip(), profile.strip()
+
+
+def is_admin_device(device: Device) -> bool:
+    """Whether it is no hardware, but a monitor's way to all GPUs of its pool, as `gpu-admin` of NVIDIA's driver is."""
+    return (kind := device.attributes.get("type")) is not None and kind.string == "admin"
 
 
 @lru_cache(maxsize=1024)

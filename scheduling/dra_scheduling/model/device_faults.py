@@ -1,4 +1,4 @@
-"""What is wrong with a device that a pod runs on: a taint, or the health that kubelet reports.
+"""What is wrong with a device that a pod runs on: a taint, the health that kubelet reports, or that it is gone.
 
 NVIDIA's driver sets taints with the effect None for errors of applications, and on GPUs that it cannot monitor. These
 are no faults, and neither is the health Unknown.
@@ -16,7 +16,7 @@ from dra_scheduling.model.pods import Pod, ResourceHealth
 
 DEVICE_FAULT = "DeviceFault"
 """A condition of groups, and the reason of an eviction."""
-UNHEALTHY = "Unhealthy"
+UNHEALTHY, UNPUBLISHED = "Unhealthy", "Unpublished"
 CLAIM_PREFIX = "claim:"
 LONGEST_DETAIL = 200
 
@@ -30,8 +30,9 @@ class GuardState(Enum):
 
 
 class DeviceFault(msgspec.Struct, frozen=True, kw_only=True):
-    """A `taint`, from the slice or a `rule`; without one, the device is unhealthy and `detail` is the driver's message.
+    """A `taint`, from the slice or a `rule`; without one, the device `is_unpublished` or else unhealthy.
 
+    The `detail` is the driver's message on its health.
     Kubelet may name a device in a way that leads to none of a pool. Then there is only its `resource_id`.
     A fault of the whole `node` names no device either.
     """
@@ -45,6 +46,7 @@ class DeviceFault(msgspec.Struct, frozen=True, kw_only=True):
     resource_id: str = ""
     detail: str = ""
     node: str = ""
+    is_unpublished: bool = False
 
     @property
     def name(self) -> str:
@@ -60,12 +62,16 @@ class DeviceFault(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def key(self) -> str:
-        """The key of the taint, the type of the condition, or `Unhealthy`."""
-        return UNHEALTHY if self.taint is None else self.condition or self.taint.key
+        """The key of the taint, the type of the condition, `Unhealthy` or `Unpublished`."""
+        if self.taint is None:
+            return UNPUBLISHED if self.is_unpublished else UNHEALTHY
+        return self.condition or self.taint.key
 
     @property
     def cause(self) -> str:
         """The fault without the device, such as `taint gpu.nvidia.com/xid=79:NoSchedule`."""
+        if self.is_unpublished:
+            return "left its ResourceSlice"
         if (taint := self.taint) is None:
             return f"health {UNHEALTHY} ({self.detail})" if self.detail else f"health {UNHEALTHY}"
         text = f"taint {taint.text} of DeviceTaintRule {self.rule}" if self.rule else f"taint {taint.text}"

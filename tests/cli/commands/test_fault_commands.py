@@ -5,6 +5,7 @@ import re
 from pathlib import Path
 
 import pytest
+import yaml
 
 from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_cases.command import dra, findings
@@ -17,6 +18,17 @@ FAULT = {"pod": "default/train-1", "node": "gpu-a", "device": DEVICE, "cause": C
 
 def without_second_member(text):
     return "\n---\n".join(one for one in text.split("\n---\n") if not ("kind: Pod\n" in one and "train-1" in one))
+
+
+def with_devices(change):
+    objects = list(yaml.safe_load_all(CLUSTER))
+    (spec,) = (one["spec"] for one in objects if one["kind"] == "ResourceSlice")
+    spec["devices"] = change(spec["devices"])
+    return yaml.safe_dump_all(objects)
+
+
+def without_faulty_gpu():
+    return with_devices(lambda devices: [one for one in devices if one["name"] != "gpu-1"])
 
 
 def answer(*words, text=CLUSTER):
@@ -85,6 +97,35 @@ def test_a_taint_that_only_informs_is_a_note_of_its_device():
     assert findings(harmless) == []
     assert note in table
     assert "fault" not in table.lower().replace("default", "")
+
+
+@pytest.mark.parametrize(
+    "words", ["gangs -f", "devices -f", "devices --by node -f", "explain pod train-1 -f", "simulate", "check"]
+)
+def test_a_gpu_that_has_left_its_slice_is_shown_as_a_fault(words):
+    out = dra(*words.split(), "-", "-o", "table", text=without_faulty_gpu()).out
+
+    assert re.search(f"train-1.*{DEVICE}.* left its ResourceSlice", " ".join(out.split()))
+
+
+def test_such_a_gpu_is_listed_as_used_and_its_pod_stays():
+    result = answer("simulate", "-", "--evict", "--fault-taints", "gpu.nvidia.com/xid", text=without_faulty_gpu())
+    (sums,) = answer("devices", "--by", "node", "-f", "-", text=without_faulty_gpu())
+
+    assert [one["status"] for one in result["podGroups"]] == ["DeviceUnpublished"]
+    assert not result.get("evictions")
+    assert [sums[name] for name in ("total", "used", "free", "faulty")] == [3, 2, 1, 1]
+
+
+@pytest.mark.parametrize("words", ["devices -f", "devices --by model -f", "simulate", "check"])
+@pytest.mark.parametrize("fields", [{}, {"allowMultipleAllocations": True}])
+def test_a_device_for_monitors_changes_no_output(words, fields):
+    admin = {"name": "gpu-admin", "attributes": {"type": {"string": "admin"}}, **fields}
+    texts = (with_devices(list), with_devices(lambda devices: [*devices, admin]))
+
+    usual, found = (dra(*words.split(), "-", "-o", "table", text=text).out for text in texts)
+
+    assert found == usual
 
 
 def test_check_warns():

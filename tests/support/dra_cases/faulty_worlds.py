@@ -1,4 +1,4 @@
-"""Taints and health reports for the devices of `gpu_worlds`."""
+"""Taints, health reports and other slices for the devices of `gpu_worlds`."""
 
 from msgspec.structs import replace
 
@@ -8,7 +8,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import ContainerStatus, Pod
-from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.slices import Device, DeviceAttribute, ResourceSlice
 from dra_scheduling.wire import read_as
 
 XID = "gpu.nvidia.com/xid"
@@ -32,3 +32,15 @@ def with_health(pod: Pod, resource: str, resource_id: str, health: str = "Unheal
     report = {"name": resource, "resources": [{"resourceID": resource_id, "health": health, "message": message}]}
     status = read_as(ContainerStatus, {"name": "main", "allocatedResourcesStatus": [report]})
     return replace(pod, status=replace(pod.status, container_statuses=(status,)))
+
+
+def without(value: ResourceSlice, devices: str, **pool: int) -> ResourceSlice:
+    """Return the slice without these devices, and with other fields of its pool."""
+    kept = tuple(one for one in value.spec.devices if one.name not in devices.split())
+    return replace(value, spec=replace(value.spec, devices=kept, pool=replace(value.spec.pool, **pool)))
+
+
+def with_device(value: ResourceSlice, name: str, **attributes: str) -> ResourceSlice:
+    """Return the slice with one more device."""
+    added = Device(name=name, attributes={key: DeviceAttribute(string=text) for key, text in attributes.items()})
+    return replace(value, spec=replace(value.spec, devices=(*value.spec.devices, added)))

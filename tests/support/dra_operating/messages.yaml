@@ -156,7 +156,7 @@ waits:
       text: "Ask for the share [by a claim](../use/kueue.md#count-fractions-of-gpus)."
     - reasons: [NoSharedDevice]
       says: ["no device can be shared"]
-      text: Turn on [shares](../use/fractions.md) in the driver, name its class in `DRA_GPU`, or ask for less memory.
+      text: Turn on [shares](../use/fractions.md) in the driver, name its class in `DRA_GPU`, or ask for less memory. A card that publishes no memory cannot be divided.
     - reasons: [AdminAccessNotAllowed]
       says: ["adminAccess needs the label"]
       text: Give the namespace the label that the message names.
@@ -376,7 +376,7 @@ events:
     YieldingToScheduler: The pod has its node, and waits for a pod of another scheduler that may be about to take the same room.
     BindFailed: The pod could not be bound to its node, and will be scheduled again.
     Preempted, QueueDrained, StaleGangEvicted, UnreadyGangEvicted, FaultyPodEvicted, CollidingPodEvicted: The pod [was evicted](#why-a-pod-was-evicted).
-    DeviceTainted, DeviceUnhealthy, NodeFaulty: A device of the running pod, or its node, has a [fault](../use/failures.md). If the pod is not evicted for it, the message says why.
+    DeviceTainted, DeviceUnhealthy, DeviceUnpublished, NodeFaulty: A device of the running pod, or its node, has a [fault](../use/failures.md). If the pod is not evicted for it, the message says why.
     SchedulerCollision: Two schedulers have [given out the same device or room](../operate/troubleshooting.md#separate-two-pods-that-have-one-device). The pods of both get this Event.
     FractionTemplateNotCreated: The ResourceClaimTemplate for the pod's fraction of a GPU could not be created. The message has the API server's answer.
     ResizePreemptionUnsupported: The pod's resize waits for room, and this scheduler does not preempt for a resize. Wait, or recreate the pod.
@@ -449,7 +449,7 @@ conditions:
     NeverReady:
       ReadyTimeout: The gang did not get ready in time, and was evicted.
     DeviceFault:
-      DeviceTainted, DeviceUnhealthy, NodeFaulty: A member runs on a faulty device or node.
+      DeviceTainted, DeviceUnhealthy, DeviceUnpublished, NodeFaulty: A member runs on a faulty device or node.
     DisruptionTarget:
       PreemptionByScheduler: All pods of this Kubernetes PodGroup are evicted for another job.
   Queue:

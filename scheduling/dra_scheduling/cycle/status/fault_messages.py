@@ -7,11 +7,12 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.gangs.empty_nodes import demands_of, pods_when_empty
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.device_faults import DEVICE_FAULT, DeviceFault
 from dra_scheduling.model.node_faults import mark_text
 from dra_scheduling.model.pods import Pod
 
 TAINTED, NOT_HEALTHY, NODE_FAULTY = "DeviceTainted", "DeviceUnhealthy", "NodeFaulty"
+NOT_PUBLISHED = "DeviceUnpublished"
 SHOWN_PODS, SHOWN_FAULTS, SHOWN_NODES = 5, 3, 2
 
 
@@ -48,9 +49,13 @@ def fault_condition(cluster: Cluster, pods: Iterable[Pod]) -> Condition | None:
     spared = {faults.spared[pod.key]: pod for pod in reversed(faulty) if pod.key in faults.spared}
     for why, pod in sorted(spared.items(), key=lambda one: one[1].key)[:SHOWN_FAULTS]:
         message += f"; pod {pod.metadata.name} is not evicted: {why}"
-    tainted = [one for pod in faulty for one in faults.of(pod) if one.taint is not None]
-    reason = NODE_FAULTY if any(one.node for one in tainted) else TAINTED if tainted else NOT_HEALTHY
-    return Condition(DEVICE_FAULT, "True", reason, message)
+    return Condition(DEVICE_FAULT, "True", _reason([one for pod in faulty for one in faults.of(pod)]), message)
+
+
+def _reason(faults: Sequence[DeviceFault]) -> str:
+    if tainted := [one for one in faults if one.taint is not None]:
+        return NODE_FAULTY if any(one.node for one in tainted) else TAINTED
+    return NOT_PUBLISHED if any(one.is_unpublished for one in faults) else NOT_HEALTHY
 
 
 def is_about_same_faults(stored: Condition, fault: Condition) -> bool:

@@ -203,6 +203,10 @@ PRODUCED = {
         running_node("c", gpus=3, nics=(0,)),
         [f"$.spec.devices: node c also has the devices {GPUS}/gpu-2"],
     ),
+    "a device for monitors": (
+        edited(lambda it: devices_of(it).append({"name": "gpu-admin", "attributes": {"type": {"string": "admin"}}})),
+        [],
+    ),
     "a broken binding": (
         running_node("c", nics=(1,)),
         [f"$.spec.devices.bindings: node c has {NICS}/pci-0000-10-00-0 and {GPUS}/gpu-0 without a common {ROOT}"],

@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
-from dra_cases.faulty_worlds import FATAL, XID, rule_for, with_health, with_taints
+from dra_cases.faulty_worlds import FATAL, XID, rule_for, with_device, with_health, with_taints, without
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
@@ -106,6 +106,26 @@ def test_a_listed_taint_that_only_informs_is_no_fault():
 
     assert world.step(1000) == []
     assert not world.scheduler.cluster.faults.pods
+
+
+@pytest.mark.parametrize("restart", ["never", "replayed"])
+def test_a_gpu_that_has_left_its_slice_evicts_only_with_a_rule(restart):
+    world = world_of(restart, gpus=2)
+    world.put(without(world.find(ResourceSlice, "n1"), "g0", generation=2))
+
+    assert world.step(1000) == []
+    assert [key.name for key in world.scheduler.cluster.faults.pods] == ["p1"]
+    world.put(rule_for(driver="a", pool="n1", device="g0"))
+    assert world.step(5) == ["p1"]
+
+
+def test_devices_for_monitors_do_not_count_for_the_guard():
+    world = world_of(fault_limit_percent=25)
+    world.put(*(with_device(world.find(ResourceSlice, f"n{one}"), "all", type="admin") for one in range(8)))
+    taint(world, 0, 1, 2, devices="g0 all")
+
+    assert world.step(1000) == []
+    assert "3 of 8 of a" in spared(world)["p0"]
 
 
 def test_health_alone_evicts_nobody():

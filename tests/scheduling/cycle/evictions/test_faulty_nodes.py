@@ -3,9 +3,10 @@
 import pytest
 from msgspec.structs import replace
 
-from dra_builders.gpu_worlds import GPU_NAME, racks
+from dra_builders.gpu_worlds import GPU_CLASS, GPU_NAME, racks
 from dra_builders.shorthand import merged
 from dra_builders.worlds import claim_template
+from dra_cases.faulty_worlds import with_device, without
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
 from dra_scheduling.basics.times import time_of
@@ -15,6 +16,7 @@ from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.model.node_faults import CONDITION_TAINT
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import CORDON_TAINT, Node, NodeCondition
+from dra_scheduling.model.slices import CELDeviceSelector, DeviceClass, DeviceSelector, ResourceSlice
 from dra_scheduling.settings.table import SCHEDULING_SETTINGS
 from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import read
@@ -82,6 +84,35 @@ def test_pods_with_some_of_the_gpus_are_only_reported(names, served_by, by):
     found = fault_condition(world.scheduler.cluster, [world.pod("a")])
     message = f"pod a: node n0 has condition {MEMORY}; pod a is not evicted: {NOT_ALL}"
     assert (found.reason, found.message) == ("NodeFaulty", message)
+
+
+@pytest.mark.parametrize("monitor", [{}, {"monitor": {"gpus": 1, "runs": "n0", "holds": ["other"], "moves": False}}])
+@pytest.mark.parametrize(
+    ("attributes", "evicted"),
+    [
+        ({"type": "admin"}, ["p"]),
+        ({"type": "channel"}, ["p"]),
+        ({"type": "mig", "parentUUID": "GPU-2"}, []),
+        ({"type": "vfio", "productName": "L4"}, []),
+    ],
+)
+def test_a_device_outside_the_classes_of_gpus_counts_only_if_it_is_of_a_card(attributes, evicted, monitor):
+    world = world_of({"p": {"gpus": 2, "runs": "n0"}} | monitor)
+    untyped = DeviceSelector(CELDeviceSelector('!("type" in device.attributes["a"])'))
+    for gpus in (world.find(DeviceClass, name) for name in ("a", GPU_CLASS)):
+        world.put(replace(gpus, spec=replace(gpus.spec, selectors=(untyped,))))
+    world.put(with_device(world.find(ResourceSlice, "n0"), "other", **attributes))
+    condition(world, "n0")
+
+    assert world.step(100) == evicted
+
+
+def test_a_neighbours_gpu_that_has_left_its_slice_may_be_the_faulty_one():
+    world = world_of({name: {"gpus": 1, "runs": "n0"} for name in "ab"})
+    world.put(without(world.find(ResourceSlice, "n0"), "g1", generation=2))
+    condition(world, "n0")
+
+    assert (world.step(1000), spared(world)) == ([], dict.fromkeys("ab", NOT_ALL))
 
 
 @pytest.mark.parametrize(("gpus", "evicted"), [(1, []), (2, ["p"])])
