@@ -125,5 +125,9 @@ def _of_nodes(instance_type: InstanceType, expanded: Expanded, nodes: Iterable[O
     by_pool = grouped_by(newest, lambda one: one.node_pool)
     kept = [one for one in newest if one in by_pool[one.node_pool][:KEPT_OF_POOL]][:MOST_KEPT]
     room = {name: one for name, one in best_of(kept, expanded.offered).allocatable.items() if name in ROOM}
+    if not instance_type.observed.nodes:
+        # An older CRD prunes the list. Unless amounts only rise then, two nodes overwrite each other for ever.
+        known, promised = instance_type.observed.allocatable, expanded.offered
+        room |= {name: max(one, room.get(name, promised.get(name, one))) for name, one in known.items()}
     found = ObservedRoom(generation=instance_type.metadata.generation, allocatable=room, nodes=tuple(kept))
     return None if found == instance_type.status.observed else found

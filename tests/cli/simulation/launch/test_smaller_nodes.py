@@ -1,4 +1,4 @@
-"""A node that came with less than its InstanceType promises changes what is planned of that type."""
+"""A node that differs from what its InstanceType promises changes what is planned of that type."""
 
 import json
 
@@ -9,6 +9,7 @@ from dra_cases.command import as_list, dra
 
 TYPES = {"small": {"cpu": 8, "memory": "32Gi"}, "large": {"cpu": 16, "memory": "64Gi", "price": 2}}
 NEEDS_ALL = {"memory": "31Gi"}
+GPU = "example.com/gpu"
 
 
 def simulated(nodes, pod, types=TYPES, promised="32Gi"):
@@ -68,3 +69,53 @@ def test_a_node_from_before_an_edit_says_nothing_of_the_type():
     found = simulated({"n1": {"memory": "16Gi", "taints": ["broken:NoSchedule"]}}, NEEDS_ALL, promised="16Gi")
 
     assert planned_types(found) == [["large", "small"]]
+
+
+def beside_a_full_node(node, pods, *flags, claim=None, claim_status=None, **more):
+    """Return the result for pods beside one node of the type small, which its NodeClaim describes in these words."""
+    labels = {"karpenter.sh/nodepool": "default", "node.kubernetes.io/instance-type": "small", **(claim or {})}
+    opened = {"karpenter.sh/initialized": "true"}
+    ready = dict.fromkeys(("Launched", "Registered", "Initialized"), "True")
+    world = {
+        "pools": {"default": {}, "other": {"taints": ["other=x:NoSchedule"]}},
+        "types": TYPES,
+        "nodes": {"n1": TYPES["small"] | node | {"labels": labels | opened | node.get("labels", {})}},
+        "nodeclaims": {"n1": {"is": labels, "node": "n1", "conditions": ready, "status": claim_status or {}}},
+        "pods": {**pods, "old": {"cpu": 7, "runs": "n1", "phase": "Running"}},
+    }
+    return json.loads(dra("simulate", "-", "-o", "json", *flags, text=as_list(list(manifests(world | more)))).out)
+
+
+def test_what_another_launcher_wrote_into_the_nodeclaim_is_no_earlier_promise():
+    found = beside_a_full_node({"cpu": "7900m"}, {"p": {"cpu": 8}}, claim_status={"allocatable": {"cpu": "7900m"}})
+
+    assert planned_types(found) == [["large"]]
+
+
+@pytest.mark.parametrize(
+    ("agent", "claim", "types"),
+    [
+        ({"selector": {"late": "a"}}, {}, ["large"]),
+        ({"needs": {"late": {"operator": "Exists"}}}, {}, ["large"]),
+        ({"selector": {"late": "b"}}, {}, ["large", "small"]),
+        ({"selector": {"late": "a", "never": "a"}}, {}, ["large", "small"]),
+        ({"selector": {"late": "a"}}, {"late": "a"}, ["large", "small"]),
+    ],
+    ids=["selector", "affinity", "other value", "one label more", "the NodeClaim's own label"],
+)
+def test_a_daemon_counts_if_it_selects_what_a_node_of_the_type_got_after_joining(agent, claim, types):
+    daemons = {"agent": {"cpu": "100m", "memory": "2Gi", **agent}}
+
+    found = beside_a_full_node({"labels": {"late": "a"}}, {"p": {"cpu": 2, **NEEDS_ALL}}, claim=claim, daemons=daemons)
+
+    assert planned_types(found) == [types]
+
+
+@pytest.mark.parametrize(("pool", "nodes"), [("default", 2), ("other", 8)])
+def test_time_slices_count_in_the_nodepool_whose_node_has_them(pool, nodes):
+    pods = {"p": {"count": 8, "cpu": 2, "asks": {GPU: 1}, "selector": {"pool": pool}, "tolerates": ["other=x"]}}
+    types = {"small": {"has": {GPU: 1}}}
+
+    found = beside_a_full_node({"has": {GPU: 4}}, pods, "--launch", types=types)
+
+    assert (len(found["nodeClaims"]), found["pending"]) == (nodes, [])
