@@ -129,6 +129,19 @@ def test_a_pod_is_bound_when_its_device_is_ready(world: World) -> None:
     world.ended("trainer")
 
 
+def test_a_pod_leaves_a_node_whose_device_is_broken(world: World) -> None:
+    fabric(world)
+    world.publish(world.node("n2"), [prepared("gpu-0"), prepared("gpu-1")])
+    world.pod("trainer", from_template("gpu", "gpus"))
+    assert waiting(world, "trainer")["spec"]["selectedNode"] == world.named("n1")
+
+    say(world, allocated(world, "trainer"), BROKEN)
+
+    waiting(world, "trainer", world.named("n2"))
+    say(world, allocated(world, "trainer"), ATTACHED)
+    assert world.bound("trainer") == world.named("n2")
+
+
 def test_waiting_keeps_no_other_pod_from_being_bound(world: World) -> None:
     gpu = fabric(world, 1)
     world.gpu_node("n2", 1)

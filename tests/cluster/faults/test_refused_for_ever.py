@@ -63,6 +63,24 @@ def test_only_an_answer_that_may_be_about_the_node_moves_pods(world: World, prox
     assert {world.bound(pod) for pod in pods} == {world.named(node)}
 
 
+def test_a_pod_whose_dry_runs_are_refused_evicts_on_another_node(world: World, proxy: Proxy) -> None:
+    world.gpu_class(extended=world.resource)
+    for rank, node in enumerate(("n1", "n2", "urgent")):
+        priority = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "value": rank + 1}
+        world.create(priority | {"metadata": {"name": world.named(node)}})
+    for node in ("n1", "n2"):
+        world.gpu_node(node, 1)
+        world.pod(node, limits={world.resource: 1}, priorityClassName=world.named(node))
+        world.bound(node)
+
+    with proxy.disturbed(Match(method="POST", path="/binding", body=f'"{world.named("n1")}"'), answer(403)) as rule:
+        world.pod("urgent", limits={world.resource: 1}, priorityClassName=world.named("urgent"))
+
+        assert world.bound("urgent", seconds=120) == world.named("n2")
+        assert world.node_of("n1") == world.named("n1")
+        assert rule.hits
+
+
 def test_retries_of_a_refused_pod_grow_apart(world: World, proxy: Proxy) -> None:
     world.gpu_node("n1", 1)
     world.gpu_class(extended=world.resource)
