@@ -18,9 +18,12 @@ from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.charges.unlisted_classes import unlisted_classes
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.nodes.launchable_room import LaunchableRoom
 from dra_scheduling.devices import INCOMPLETE, PoolIndex
 from dra_scheduling.fit.two_ways import REMEDY
 from dra_scheduling.jobs.shard_scope import ShardScope
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.shards import Shard
@@ -46,7 +49,9 @@ async def check_devices(cluster: ExaminedCluster, installation: Installation) ->
     state = cluster.derived(state_of, (installation, None, tuple(filter(cluster.objects, KINDS))))
     found += (*two_way_findings(state), *uncounted_gpu_findings(state))
     if defined:
-        gaps = state.charges.model_gaps()
+        if gaps := state.charges.model_gaps():
+            kinds = tuple(filter(cluster.objects, (*KINDS, NodePool, InstanceType)))
+            gaps = LaunchableRoom(cluster.derived(state_of, (installation, None, kinds))).model_gaps()
         unlisted = unlisted_classes(
             (one for one in state.charges.device_views() if one[0].name in defined), state.classes
         )

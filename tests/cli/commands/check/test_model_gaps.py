@@ -49,10 +49,11 @@ def limited_by_class():
         (limited(nodes=PLUGIN), []),
         (limited(told="cel"), []),
         (limited("bgi"), ["no ready node has a device of bgi"]),
+        (launchable(needs={"model": ["big"]}, devices={"a": 1}), []),
         (limited(told="cel", nodes=PLUGIN), ["GPUs of device plugins never count as big"]),
         (limited_by_class(), [f"claims for DeviceClass {GPU_CLASS} get big devices for free"]),
     ],
-    ids=["labels", "selectors", "typo", "plugin", "class"],
+    ids=["labels", "selectors", "typo", "launchable", "plugin", "class"],
 )
 async def test_doctor_warns_of_a_limit_that_misses_devices(objects, warnings):
     values = list(map(read, objects))

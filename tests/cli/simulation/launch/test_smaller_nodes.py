@@ -77,7 +77,7 @@ def beside_a_full_node(node, pods, *flags, claim=None, claim_status=None, **more
     opened = {"karpenter.sh/initialized": "true"}
     ready = dict.fromkeys(("Launched", "Registered", "Initialized"), "True")
     world = {
-        "pools": {"default": {}, "other": {"taints": ["other=x:NoSchedule"]}},
+        "pools": {"default": {}, "other": {}},
         "types": TYPES,
         "nodes": {"n1": TYPES["small"] | node | {"labels": labels | opened | node.get("labels", {})}},
         "nodeclaims": {"n1": {"is": labels, "node": "n1", "conditions": ready, "status": claim_status or {}}},
@@ -113,7 +113,7 @@ def test_a_daemon_counts_if_it_selects_what_a_node_of_the_type_got_after_joining
 
 @pytest.mark.parametrize(("pool", "nodes"), [("default", 2), ("other", 8)])
 def test_time_slices_count_in_the_nodepool_whose_node_has_them(pool, nodes):
-    pods = {"p": {"count": 8, "cpu": 2, "asks": {GPU: 1}, "selector": {"pool": pool}, "tolerates": ["other=x"]}}
+    pods = {"p": {"count": 8, "cpu": 2, "asks": {GPU: 1}, "selector": {"pool": pool}}}
     types = {"small": {"has": {GPU: 1}}}
 
     found = beside_a_full_node({"has": {GPU: 4}}, pods, "--launch", types=types)
