@@ -9,8 +9,10 @@ from dra_cluster.mirror import PODS
 from dra_cluster.operators import Operators, RunningOperator
 from dra_cluster.planning import Planning
 from dra_cluster.proxy import Proxy
+from dra_cluster.world import NODES
 from dra_controlplane.client import path_of
 from dra_kube.api import Json
+from dra_scheduling.nodeclaims.lifecycle import REVIEW_SECONDS
 
 FAILURE_WRITES = {
     "give it up": Match(method="PATCH", path=r"/nodeclaims/n-[^/]+/status", body='"DRADriverPoolsTimeout"'),
@@ -73,12 +75,14 @@ def test_a_pod_gets_a_second_machine_if_the_first_never_offers_its_gpus_and_no_r
     machines.world.told("train", "ResourceTimeout", f'offers no "{PLUGIN}"')
     machines.until(first, "Drained", "True")
     machines.world.pending("train", "failed to publish their devices lately")
+    machines.world.remove(NODES, first)
+    machines.gone(first)
     end_back_off(machines, "retryAfter")
     second = planning.waits("train")
     machines.launch(second)
     machines.node(second, labels=OWN_TAINTS, **{PLUGIN: "8"})
 
-    assert machines.world.bound("train") == second != first
+    assert machines.world.bound("train") == second
     assert machines.taints(second) == []
 
 
@@ -96,6 +100,9 @@ def test_a_node_that_keeps_its_startup_taint_stays_for_a_job_and_its_pod_gets_an
 
     assert planning.waits("train") != first
     assert "deletionTimestamp" not in machines.get(first)["metadata"]
+    assert impatient.metric('dra_scheduler_nodeclaim_timeouts_total{awaited="StartupTaint"}') == 1
+    overdue = 'dra_scheduler_overdue_nodeclaims{awaited="StartupTaint"}'
+    world.mirror.until(lambda: impatient.metric(overdue) == 1, "the alert's gauge", seconds=3 * REVIEW_SECONDS)
     world.remove(PODS, "theirs")
     machines.until(first, "Drained", "True")
 

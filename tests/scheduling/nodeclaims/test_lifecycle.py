@@ -38,6 +38,7 @@ from dra_scheduling.nodeclaims import (
 )
 from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, UNREGISTERED_TAINT
 from dra_scheduling.nodeclaims.current_wait import overdue_wait
+from dra_scheduling.waits import WaitKind
 from dra_scheduling.wire import read_as
 
 CREATED, LAUNCHED, REGISTERED = "2026-01-01T00:00:00Z", "2026-01-01T00:00:10Z", "2026-01-01T00:00:20Z"
@@ -601,6 +602,7 @@ def test_a_node_that_reboots_again_and_again_is_given_up() -> None:
     at = situation(waiting, machine(ready_since="2026-01-01T00:44:00Z"), now="2026-01-01T00:45:00Z")
 
     assert next_step(at) == Wait(until="2026-01-01T00:45:20Z")
+    assert Deadlines().setup == WaitKind.KARPENTERS_NODE.seconds
     assert said(next_step(replace(at, now="2026-01-01T00:45:20Z")))[0] == "False"
 
 

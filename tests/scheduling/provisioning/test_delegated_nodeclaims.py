@@ -308,3 +308,22 @@ def test_a_later_pod_joins_unless_it_selects_a_label_that_nobody_will_set(key, s
     turn = play.turn()
 
     assert (len(turn.makes), turn.refuses) == (made, {})
+
+
+def test_no_pod_waits_for_a_node_that_was_given_up_and_stays_for_its_jobs() -> None:
+    world = World(delegates=True)
+    objects = manifests({"pools": {"k": POOL}, "types": {"t": GPU}, "pods": {"p": POD}})
+    world.put(*map(read, (*standard_classes(), *objects)))
+    (order,) = world.rest().node_claims
+    claim = world.settle(order)
+    (node,) = map(read, manifests({"nodes": {"n": {"machine": "m", "labels": {"pool": "k", "type": "t"}}}}))
+    world.put(replace(claim, status=replace(claim.status, provider_id="m", node_name="n")), node)
+    assert not world.rest().node_claims
+    given_up = world.now
+
+    world.put(replace(node, metadata=replace(node.metadata, annotations={"dra-scheduler.dev/given-up": "true"})))
+
+    while not (orders := world.decide().node_claims):
+        assert world.now < given_up + 2 * ARRIVAL_SECONDS
+        world.now += 1
+    assert [one.claim.name != claim.name for one in orders] == [True]
