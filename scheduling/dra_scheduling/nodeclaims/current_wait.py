@@ -8,7 +8,7 @@ from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.conditions import DRAINED, INITIALIZED, LAUNCHED, REGISTERED, is_own
 from dra_scheduling.nodeclaims.initialization import first_unmet
-from dra_scheduling.nodeclaims.karpenter_nodeclaims import karpenter_unmet
+from dra_scheduling.nodeclaims.karpenter_nodeclaims import REBOOTING, karpenter_unmet
 from dra_scheduling.nodeclaims.lifecycle import REVIEW_SECONDS, NodeClaimSituation
 from dra_scheduling.waits import OVERDUE_SECONDS, WaitKind
 
@@ -34,7 +34,7 @@ def _current_wait(at: NodeClaimSituation) -> CurrentWait | None:
         since = max(seconds_of(claim.metadata.deletion_timestamp), seconds_of(claim.since(DRAINED)))
         is_drained = claim.holds(DRAINED) or not at.nodes
         return CurrentWait(WaitKind.MACHINE_DELETION, since + OVERDUE_SECONDS) if is_drained else None
-    if claim.holds(INITIALIZED):
+    if claim.holds(INITIALIZED) or claim.holds(REBOOTING):
         return None
     if claim.holds(REGISTERED):
         return _of_node(at, at.nodes[0]) if at.nodes else None

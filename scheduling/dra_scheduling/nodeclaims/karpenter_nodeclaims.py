@@ -59,6 +59,8 @@ REFUSED = Condition(
     reason="LaunchFailed",
     message="Karpenter deleted the NodeClaim, as it does on insufficient capacity; the NodeClaim's Events say why",
 )
+REBOOTING = "Rebooting"
+"""Karpenter takes the initialization back for a reboot that it has ordered, and has a deadline of its own for that."""
 SERVED_BY_DRA = "ServedByDRA"
 TRIED_ALONE = ("reserved", "spot")
 """AWS tries one capacity type for each NodeClaim: the first of these that it allows, and else on-demand."""
@@ -103,7 +105,7 @@ def delegated_step(at: NodeClaimSituation, allowed: Iterable[InstanceType]) -> S
 
 def karpenter_unmet(at: NodeClaimSituation, node: Node) -> Unmet | None:
     """Return the first thing that keeps pods off a node of Karpenter, None where nothing does."""
-    if not node.is_being_set_up:
+    if not node.is_being_set_up or at.claim.holds(REBOOTING):
         return None
     unmet = first_unmet(at.claim, node, (), at.slices)
     # Where DRA serves the resource, Karpenter waits for it although pods can run.

@@ -106,7 +106,11 @@ cases:
   and so does one that dies before its driver:
     - {world: {nodeclaims: {c: {<<: *registered, age: 800}}, nodes: {n: *dead}}}
     - {world: {nodeclaims: {c: {<<: *registered, age: 910}}}, claims: [], failures: *absent}
-  but not under a job:
+  but not while Karpenter reboots it:
+    - world:
+        nodeclaims: {c: {<<: *registered, age: 9000, conditions: {Launched: "True", Registered: "True", Rebooting: "True"}}}
+        nodes: {n: *dead}
+  nor under a job:
     - world: {nodeclaims: {c: {<<: *registered, age: 910}}, nodes: {n: *dead}, pods: {job: *job}}
       node: {dra-scheduler.dev/given-up: "true"}
       failures: *absent
