@@ -37,6 +37,9 @@ rules:
   - apiGroups: [leaderworkerset.x-k8s.io]
     resources: [leaderworkersets]
     verbs: [get, list, watch]
+  - apiGroups: [disaggregatedset.x-k8s.io]
+    resources: [disaggregatedsets]
+    verbs: [get, list, watch]
   - apiGroups: [ray.io]
     resources: [rayclusters, rayjobs, rayservices]
     verbs: [get, list, watch]
@@ -58,10 +61,10 @@ rules:
   - apiGroups: [scheduler.grove.io]
     resources: [podgangs]
     verbs: [get, list, watch]
-  # The garbage collector deletes groups with their owners.
+  # The garbage collector deletes groups with their owners. The role deletes those of replicas and revisions that are gone for good.
   - apiGroups: [scheduling.run.ai]
     resources: [podgroups]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [""]
     resources: [events]
     verbs: [get, create, patch]

@@ -3,6 +3,7 @@
 apps: [deployments, replicasets, statefulsets, daemonsets]
 argoproj.io: [workflows]
 batch: [jobs, cronjobs]
+disaggregatedset.x-k8s.io: [disaggregatedsets]
 grove.io: [podcliquesets]
 jobset.x-k8s.io: [jobsets]
 kubeflow.org: [pytorchjobs, mpijobs, tfjobs, xgboostjobs, jaxjobs, paddlejobs]

@@ -155,7 +155,7 @@ def _for_nodeclaims(mode: NodeClaimsMode, watched: frozenset[Resource]) -> list[
 
 def _for_podgroups(owners: Iterable[OwnerKind]) -> list[Permission]:
     watches = [Permission(verb="watch", group=kind.group, resource=kind.plural) for kind in owners]
-    return _on(kinds.POD_GROUPS, "create", "patch") + watches
+    return _on(kinds.POD_GROUPS, "create", "patch", "delete") + watches
 
 
 def _for_launcher() -> list[Permission]:

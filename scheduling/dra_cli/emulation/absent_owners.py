@@ -1,4 +1,4 @@
-"""The Jobs and StatefulSets between a workload and its pods, where a dump has left them out.
+"""The Jobs, StatefulSets and ReplicaSets between a workload and its pods, where a dump has left them out.
 
 Without them the pods would be in no gang, and their workload would be given a second set of pods.
 """
@@ -44,7 +44,7 @@ def absent_owners(workloads: Iterable[Workload], pods: Iterable[Pod], given: Con
 def _workload_of(owner: OwnerReference, pod: Pod) -> tuple[Subject | None, str]:
     """Return the workload that gives its controllers such names, and the role of their template."""
     namespace, labels = pod.key.namespace, pod.metadata.labels
-    if owner.kind == "StatefulSet" and LWS_NAME in labels:
+    if owner.kind in {"StatefulSet", "ReplicaSet"} and LWS_NAME in labels:
         return ("LeaderWorkerSet", ObjectKey(namespace, labels[LWS_NAME])), ""
     role = labels.get(REPLICATED_JOB, "")
     kind, suffix = ("JobSet", f"-{role}-{labels.get(JOB_INDEX)}") if role else ("MPIJob", "-launcher")

@@ -1,6 +1,7 @@
 """What the controllers of custom workloads add that grouping depends on: index labels, RayClusters and PodGangs."""
 
 from collections.abc import Mapping
+from functools import cached_property
 from typing import Any
 
 from msgspec.structs import replace
@@ -18,7 +19,7 @@ from dra_scheduling.jobs.owners import owner_kinds as kinds
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.workload_specs import CustomWorkload
+from dra_scheduling.model.workload_specs import CustomWorkload, PlacementPolicy
 from dra_scheduling.wire import read_as, write_value
 
 Raw = Mapping[str, Any]
@@ -38,6 +39,11 @@ def add_workload(grouper: PodGrouper, raw: Raw) -> None:
     grouper.set_workload(WorkloadKey(kinds.owner_kind(bare.reference), key), {**raw, "metadata": metadata})
 
 
+def cluster_name(owner: str) -> str:
+    """Return the name of the RayCluster that is made for a RayJob or a RayService."""
+    return f"{owner}-raycluster"
+
+
 class GangController:
     """The controller of one custom workload. `created` has the objects between it and its pods, by name."""
 
@@ -45,6 +51,12 @@ class GangController:
         self._owner = owner
         self._raw = raw
         self.created: dict[str, Raw] = {}
+
+    @cached_property
+    def _policy(self) -> PlacementPolicy:
+        """Raises `InvalidObjectError`."""
+        spec = {"placementPolicy": self._raw["spec"].get("placementPolicy")}
+        return read_as(CustomWorkload, {**self._raw, "spec": spec, "status": {}}).spec.placement_policy
 
     def adopt(self, pod: Pod, template: WorkloadPodTemplate, index: int) -> Pod:
         """Return the pod with this index among those of its template, with its controller's labels."""
@@ -67,7 +79,7 @@ class GangController:
             level = None if jobset.NODE_SELECTOR_STRATEGY in notes else notes.get(jobset.EXCLUSIVE_TOPOLOGY)
             key, group = JOB_KEY, f"{template.role}-{labels[JOB_INDEX]}"
         else:
-            level = notes.get(leader_worker_set.EXCLUSIVE_TOPOLOGY) if LWS_GROUP in labels else None
+            level = leader_worker_set.exclusive_levels(self._policy, notes)[0] if LWS_GROUP in labels else None
             key, group = leader_worker_set.GROUP_KEY, labels.get(LWS_GROUP, "")
         if not level or not isinstance(level, str):
             return pod
@@ -87,7 +99,7 @@ class GangController:
             case "RayCluster" | "RayJob" | "RayService" if holders[1:]:
                 hosts = _at_least_one(holders[-1], "numOfHosts")
                 replica = {REPLICA_NAME: f"{template.role}-{index // hosts}"} if hosts > 1 else {}
-                cluster = self._owner.name + ("" if self._owner.kind == "RayCluster" else "-raycluster")
+                cluster = self._owner.name if self._owner.kind == "RayCluster" else cluster_name(self._owner.name)
                 own = {RAY_CLUSTER: cluster, NODE_TYPE: "worker" if template.role else "head"}
                 return {RAY_GROUP: template.role or RAY_HEAD, **own, **replica}
             case "PodCliqueSet" if holders[1:]:

@@ -174,7 +174,7 @@ class ManifestReader:
 
     @cached_property
     def _parents(self) -> set[tuple[object, ...]]:
-        owners = ((one.metadata.namespace, parent_of(one.metadata)) for one in self.values)
+        owners = ((one.metadata.namespace, parent_of(one.metadata)) for one in (*self.values, *self.workloads))
         return {(namespace, owner.kind, owner.name) for namespace, owner in owners if owner is not None}
 
     def add_absent_owners(self) -> Iterator[ObjectMeta]:

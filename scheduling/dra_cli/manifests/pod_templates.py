@@ -11,6 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_cli.manifests.input_limits import MOST_PODS
+from dra_scheduling.jobs.families.ray import SUBMITTING_MODES
 from dra_scheduling.wire.objects import InvalidObjectError
 
 # Their templates are for later.
@@ -134,7 +135,9 @@ def _scaled(value: Mapping[str, object], clique: str, path: str) -> int:
 
 
 def _group_share(value: Mapping[str, object], key: str, path: str) -> int:
-    """Return how many pods of this template a group of a LeaderWorkerSet has (`size` counts the leader)."""
+    """Return the template's pods in a RayJob, or in a group of a LeaderWorkerSet (`size` counts the leader)."""
+    if key == "submitterPodTemplate":
+        return int((value.get("submissionMode") or "") in SUBMITTING_MODES)
     if key != "workerTemplate":
         return 1
     return max(_number(value, "size", path, default=1) - ("leaderTemplate" in value), 0)

@@ -23,6 +23,8 @@ def usable_claims(cluster: Cluster, pod: Pod, known_job: Job | None = None) -> R
     refusal = beyond_admission(cluster, pod) if job is not None and job.admitted_by else None
     if refusal is None and cluster.placements.plans.is_awaiting:
         refusal = _promised_away(cluster, pod)
+    if refusal is None and job is not None and cluster.jobs.first_replicas.pods:
+        refusal = cluster.jobs.awaits_first_replicas(job)
     if refusal is None and cluster.jobs.drivers.drivers:
         refusal = cluster.driver_admission.refusal(pod)
     group = cluster.jobs.kubernetes.named_by(pod)

@@ -12,12 +12,19 @@ from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN
 from dra_scheduling.model.crds.holds import LEADER, REPLACEMENT, Hold
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 
 
 def holds_of(cluster: Cluster, job: JobKey) -> list[Hold]:
     """Return the places that are held for the later members of a job."""
     return [one for one in cluster.holds.held_for(job) if one.kind == LEADER] if cluster.holds.has_for(job) else []
+
+
+def helper_hold(cluster: Cluster, pod: Pod) -> Hold | None:
+    """Return the place that a gang keeps for a pod which is not its member."""
+    gang = cluster.jobs.helped_by(pod)
+    return None if gang is None else next(iter(holds_of(cluster, gang)), None)
 
 
 def hold_for(cluster: Cluster, place: Assignment) -> Hold:
@@ -41,7 +48,7 @@ def needed_holds(cluster: Cluster, job: Job, holds: Sequence[Hold]) -> list[Hold
 
     So it is when the leader has lost its place or a held node is gone. A part of a minimum is worth no holds.
     """
-    jobs, placements, root = cluster.jobs, cluster.placements, cluster.jobs.whole(job).root
+    jobs, placements, root = cluster.jobs, cluster.placements, cluster.jobs.with_later(job).root
     members = active_members(cluster, job)
     promised = Counter(jobs.leaf_of(job, pod) for pod in members if placements.promise_of(pod.metadata.uid))
     # A victim counts until it terminates. Without the holds, its preemptor might fit and leave it running alone.

@@ -51,7 +51,7 @@ def stand_ins_of(cluster: Cluster, job: Job) -> list[StandIn]:
         return []
     present = Counter(jobs.leaf_of(job, pod) for pod in members)
     present.update(jobs.leaf_of(job, pod) for pod in jobs.members(job) if has_completed(pod))
-    whole = jobs.whole(job).root
+    whole = jobs.with_later(job).root
     minimum = {leaf.name: leaf.minimum for leaf in whole.leaves()}
     found: list[StandIn] = []
     for part in later:

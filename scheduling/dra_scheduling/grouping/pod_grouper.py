@@ -9,9 +9,13 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.basics.times import duration_of
+from dra_scheduling.grouping.first_gangs import FirstGangs
+from dra_scheduling.grouping.hashed_groups import HashedGroups
 from dra_scheduling.jobs.families import family
+from dra_scheduling.jobs.families.disaggregated_set import DISAGGREGATED_SET
 from dra_scheduling.jobs.families.family import GangShape, GroupedBy, OwnerKind, UngroupableError
 from dra_scheduling.jobs.families.kserve import MODEL_WORKER
+from dra_scheduling.jobs.families.leader_worker_set import LEADER_WORKER_SET, LWS_GROUP
 from dra_scheduling.jobs.families.serving import MAIN_REVISION_ANNOTATION, main_revision
 from dra_scheduling.jobs.ignored_topology import ignored_levels, required_levels
 from dra_scheduling.jobs.job import JobKey
@@ -35,6 +39,7 @@ from dra_scheduling.jobs.owners.owner_kinds import (
     group_and_kind,
     is_never_stale,
     owner_kind,
+    role_place,
 )
 from dra_scheduling.jobs.owners.unnamed_queues import holds_group, unnamed_queue
 from dra_scheduling.jobs.priority_classes import DEFAULT_CLASSES, NAMED_CLASS_ANNOTATION, class_name
@@ -106,7 +111,8 @@ class PodGrouper:
         self._scheduler_names = scheduler_names
         self._pods: dict[ObjectKey, Pod] = {}
         self._owners = OwnerIndex(pods=self._pods)
-        self._group_of: dict[ObjectKey, JobKey] = {}
+        self._groups_of: dict[ObjectKey, list[JobKey]] = {}
+        """A further replica of a DisaggregatedSet also calls for the gang of the first ones, which it may join."""
         self._wanted: dict[JobKey, _Wanted] = {}
         self._relayed: dict[JobKey, OwnerReference] = {}
         self._workloads: dict[WorkloadKey, CustomWorkload] = {}
@@ -121,6 +127,7 @@ class PodGrouper:
         self._workers: dict[JobKey, int] = {}
         """The minimum of the subgroup of workers, in the groups that exist and have one."""
         self._leftovers = LeftoverNames(self._managed, self._owners)
+        self._first_gangs, self._hashed = FirstGangs(), HashedGroups()
 
     @property
     def groups(self) -> list[JobKey]:
@@ -130,6 +137,8 @@ class PodGrouper:
     def apply(self, value: KubernetesObject) -> set[JobKey]:
         """Take in an object; all but pods, their owners and namespaces are ignored."""
         if isinstance(value, Pod):
+            if LWS_GROUP in value.metadata.labels:
+                self._hashed.set_pod(value.key, value)
             if value.spec.scheduler_name in self._scheduler_names:
                 self._pods[value.key] = value
                 return self._regroup([value.key])
@@ -150,7 +159,8 @@ class PodGrouper:
             self._pods.pop(value.key, None)
             self._owners.remove_pod(value.key)
             self._leftovers.remove_pod(value.key)
-            return self._leave(value.key)
+            left = self._leave(value.key)
+            return left | self._hashed.set_pod(value.key, None) if self._hashed.gang_of else left
         return set()
 
     def set_workload(self, name: WorkloadKey, raw: Mapping[str, object] | None) -> set[JobKey]:
@@ -162,6 +172,8 @@ class PodGrouper:
             return set()
         namespace = name.key.namespace
         touched = set(self._dependents.get(name, ()))
+        if name.kind is LEADER_WORKER_SET:
+            touched |= self._first_gangs.set_workload(name.key, after)
         if name.kind.is_relayed:
             if before is not None:
                 self._relayed.pop(relay_key(namespace, before.reference), None)
@@ -179,6 +191,7 @@ class PodGrouper:
         parts = group.spec.sub_groups if group and not owner else ()
         exchange(self._workers, key, next((one.min_member or 0 for one in parts if one.name == MODEL_WORKER), None))
         if exchange(self._stored, key, owner) != owner:
+            self._hashed.set_stored(key, exists=owner is not None)
             self._link(key)
         if bool(group and group.is_managed) != (key in self._managed):
             self._managed ^= {key}
@@ -189,6 +202,13 @@ class PodGrouper:
         """The groups of custom workloads that exist."""
         return sorted(self._stored)
 
+    def is_spent(self, key: JobKey) -> bool:
+        """Whether a stored group will get no pods again, provided that all LeaderWorkerSets are known."""
+        if key in self._wanted or key not in self._stored:
+            return False
+        is_first = owner_kind(self._stored[key]) is DISAGGREGATED_SET
+        return not self._first_gangs.roles(key) if is_first else self._hashed.is_spent(key)
+
     def members(self, key: JobKey) -> Collection[Pod]:
         """Return the pods of a group that are neither finished nor terminating."""
         return self._wanted[key].pods.values() if key in self._wanted else ()
@@ -196,16 +216,18 @@ class PodGrouper:
     def source(self, key: JobKey) -> tuple[WorkloadKey, int] | None:
         """Return the workload whose spec describes a group, with the generation that is known of it."""
         name = next(self._lineage(key), None)
-        is_described = name is not None and name.kind.grouped_by is GroupedBy.SPEC and name in self._generations
+        # The spec of a DisaggregatedSet does not describe its earlier revisions.
+        is_by_spec = name is not None and name.kind.grouped_by is GroupedBy.SPEC and name.kind is not DISAGGREGATED_SET
+        is_described = is_by_spec and name in self._generations
         return (name, self._generations[name]) if name is not None and is_described else None
 
     def description_without_pods(self, key: JobKey) -> str | None:
         """Return the annotation for a stored group whose pods are gone; None if there is nothing to say."""
         owner, chain = self._stored.get(key), self._chain(key)
-        if owner is None or not chain or owner.uid not in {"", chain[0].metadata.uid}:
+        if owner is None or not chain or owner.uid not in {"", chain[0].metadata.uid} or self._first_gangs.roles(key):
             return None
         try:
-            description = self._shape(key, owner, chain[0], _terms_of(chain)).description
+            description = self._shape(key, owner, chain, _terms_of(chain)).description
             return _text_of(replace(description, is_stopped=True) if chain[0].metadata.is_deleting else description)
         except UngroupableError:
             return None
@@ -259,14 +281,17 @@ class PodGrouper:
 
     def _set_namespace(self, name: str, queue: str) -> set[JobKey]:
         pods = self._owners.pods_in(name) if self._owners.set_namespace_queue(name, queue) else ()
-        return {self._group_of[pod] for pod in pods if pod in self._group_of}
+        return {group for pod in pods for group in self._groups_of.get(pod, ())}
 
     def _read(self, name: WorkloadKey, raw: Mapping[str, object]) -> CustomWorkload:
         bare = {**raw, "spec": {}, "status": {}}
-        status = raw.get("status") if name.kind.routes_traffic else None
-        routed = {**bare, "status": {"traffic": status.get("traffic") or []}} if isinstance(status, Mapping) else bare
+        spec, status = (
+            _fields(raw.get("spec"), name.kind.spec_fields),
+            _fields(raw.get("status"), name.kind.status_fields),
+        )
+        partial = {**raw, "spec": spec, "status": status}
         try:
-            value = read_as(CustomWorkload, raw if name.kind.grouped_by is GroupedBy.SPEC else routed)
+            value = read_as(CustomWorkload, raw if name.kind.grouped_by is GroupedBy.SPEC else partial)
         except InvalidObjectError as error:
             value = read_as(CustomWorkload, bare)
             self._unreadable[name] = f"{error.path}: {error.problem}"
@@ -288,14 +313,21 @@ class PodGrouper:
             is_alive = not pod.is_finished and not pod.metadata.is_deleting
             is_guest = is_unqueued_guest(pod, lineage.terms.queue)
             if is_alive and not is_guest and membership is not None and membership.source is GroupSource.OWNER:
-                self._group_of[key] = membership.job
-                owner, known = membership.owner, self._wanted.get(membership.job)
+                owner = membership.owner
                 top = owner if owner_kind(owner).grouped_by is GroupedBy.SPEC else lineage.top
-                self._wanted[membership.job] = _Wanted(owner, top, known.pods if known else {})
-                self._wanted[membership.job].pods[key] = pod
-                touched.add(membership.job)
-                self._link(membership.job)
+                touched.add(self._join(pod, membership.job, owner, top))
+                if lineage.kind is LEADER_WORKER_SET and (role := role_place(pod.metadata)) and not role.is_first:
+                    first = group_key(key.namespace, role.owner, role.place.gang)
+                    touched.add(self._join(pod, first, role.owner, role.owner))
         return touched
+
+    def _join(self, pod: Pod, group: JobKey, owner: OwnerReference, top: OwnerReference | None) -> JobKey:
+        self._groups_of.setdefault(key := pod.key, []).append(group)
+        known = self._wanted.get(group)
+        self._wanted[group] = _Wanted(owner, top, known.pods if known else {})
+        self._wanted[group].pods[key] = pod
+        self._link(group)
+        return group
 
     def _routing(self, namespace: str, top: OwnerReference | None) -> set[JobKey]:
         """Return the relay that names the main revision for the pods of this owner, if it has one."""
@@ -305,14 +337,13 @@ class PodGrouper:
         return {relay_key(namespace, known.reference)} if known else set()
 
     def _leave(self, pod: ObjectKey) -> set[JobKey]:
-        key = self._group_of.pop(pod, None)
-        if key is None:
-            return set()
-        del self._wanted[key].pods[pod]
-        if not self._wanted[key].pods:
-            del self._wanted[key]
-            self._link(key)
-        return {key}
+        keys = self._groups_of.pop(pod, ())
+        for key in keys:
+            del self._wanted[key].pods[pod]
+            if not self._wanted[key].pods:
+                del self._wanted[key]
+                self._link(key)
+        return set(keys)
 
     def _link(self, key: JobKey) -> None:
         for name in self._sources.pop(key, ()):
@@ -334,11 +365,13 @@ class PodGrouper:
     def _chain(self, key: JobKey) -> list[CustomWorkload]:
         return [self._workloads[name] for name in self._lineage(key) if name in self._workloads]
 
-    def _shape(self, key: JobKey, owner: OwnerReference, workload: CustomWorkload, terms: OwnerTerms) -> GangShape:
+    def _shape(self, key: JobKey, owner: OwnerReference, chain: list[CustomWorkload], terms: OwnerTerms) -> GangShape:
         if problem := self._unreadable.get(next(self._lineage(key))):
             raise UngroupableError(problem)
         gang = key.name.removeprefix(group_key(key.namespace, owner).name).removeprefix("-")
-        shape = family_of(owner).describe(family.ShapeInput(workload, terms, gang=gang))
+        parts = self._first_gangs.revisions(key)
+        pods = list(self.members(key)) if parts else ()
+        shape = family_of(owner).describe(family.ShapeInput(chain[0], terms, pods, gang, chain[1:], parts))
         if terms.serves:
             return replace(shape, description=replace(shape.description, ends=terms.serves == "false"))
         return shape
@@ -354,11 +387,15 @@ class PodGrouper:
             terms = lineage.terms.below(_inherited(terms)).over(of_pod)
             if (shape := self._of_model(key, first, lineage) if is_model else family.annotated_shape(terms)) is None:
                 return None
+        elif owner_kind(owner) is DISAGGREGATED_SET:
+            if (found := self._of_first_replicas(key, owner, of_pod)) is None:
+                return None
+            owner, shape, terms = found
         elif not chain or owner.uid not in {"", chain[0].metadata.uid} or chain[0].metadata.is_deleting:
             return None
         else:
             terms = OwnerTerms(priority_class=chain[0].spec.priority_class_name).over(terms).over(_inherited(of_pod))
-            shape = self._shape(key, owner, chain[0], terms)
+            shape = self._shape(key, owner, chain, terms)
             owner, default = chain[0].reference, default_class(chain[-1].metadata.owner_references)
         if not (terms.staleness_grace or is_model) and is_never_stale(wanted.top or owner, terms.serves):
             terms = replace(terms, staleness_grace=NEVER_STALE)
@@ -369,6 +406,24 @@ class PodGrouper:
         named = class_name(first, terms, default) or first.spec.priority_class_name
         return self.in_shard(_pod_group(key, owner, shape, terms, _times_of(chain), named))
 
+    def _of_first_replicas(
+        self, key: JobKey, named: OwnerReference, of_pod: OwnerTerms
+    ) -> tuple[OwnerReference, GangShape, OwnerTerms] | None:
+        """Return the gang's owner, shape and terms. Its LeaderWorkerSets are enough, since they may be orphans."""
+        roles = self._first_gangs.roles(key)
+        chain = self._chain(key) or [CustomWorkload(named.api_version, named.kind, ObjectMeta(name=named.name))]
+        if not roles or chain[0].metadata.is_deleting:
+            return None
+        for role in roles:
+            if problem := self._unreadable.get(
+                WorkloadKey(LEADER_WORKER_SET, ObjectKey(key.namespace, role.metadata.name))
+            ):
+                raise UngroupableError(f"{role.kind} {role.metadata.name}: {problem}")
+        of_roles = reduce(OwnerTerms.over, (OwnerTerms.of(one.metadata) for one in roles))
+        terms = _inherited(of_roles).below(_terms_of(chain)).over(_inherited(of_pod))
+        shape = self._shape(key, named, chain, terms)
+        return (roles[0].metadata.controller or roles[0].reference, shape, terms) if shape.subgroups else None
+
     def _of_model(self, key: JobKey, first: Pod, lineage: Lineage) -> GangShape | None:
         parts = (self._owners.lineage(pod).model for pod in self.members(key))
         had = self._workers.get(key) or sum(one is not None and one.part == MODEL_WORKER for one in parts)
@@ -376,7 +431,9 @@ class PodGrouper:
 
     def _shard_labels(self, key: JobKey) -> dict[str, str]:
         """Return the shard label of the topmost custom workload that has one."""
-        labels = (label for one in self._chain(key) for label in one.metadata.labels.items())
+        labels = (
+            label for one in (*self._first_gangs.roles(key), *self._chain(key)) for label in one.metadata.labels.items()
+        )
         return {name: value for name, value in labels if name == self._shard_label}
 
 
@@ -396,6 +453,10 @@ def updated(stored: PodGroup, wanted: PodGroup) -> PodGroup:
     )
     kept = {name: text for name, text in stored.metadata.annotations.items() if name not in DERIVED_ANNOTATIONS}
     return replace(stored, metadata=replace(stored.metadata, annotations=kept | wanted.metadata.annotations), spec=spec)
+
+
+def _fields(content: object, names: Iterable[str]) -> dict[str, object]:
+    return {name: content[name] for name in names if content.get(name)} if isinstance(content, Mapping) else {}
 
 
 def _terms_of(chain: Iterable[CustomWorkload]) -> OwnerTerms:

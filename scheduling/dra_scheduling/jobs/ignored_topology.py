@@ -25,7 +25,7 @@ def ignored_levels(job: Job, leaf: str, pod: Pod) -> list[tuple[str, str]]:
     return [
         (key, level)
         for key, level in asked
-        if level not in honoured and (key == REQUIRED_PLACEMENT or job.segments is None)
+        if level not in honoured and (key == REQUIRED_PLACEMENT or not (job.segments or job.part_segments))
     ]
 
 

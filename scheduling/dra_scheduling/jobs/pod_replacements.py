@@ -12,6 +12,7 @@ from dra_scheduling.jobs.families.built_in import (
     retries_left,
 )
 from dra_scheduling.jobs.families.family import MemberPlace, Replacement
+from dra_scheduling.jobs.families.leader_worker_set import hashed_gang
 from dra_scheduling.jobs.owners.owner_kinds import labelled_family, owner_kind
 from dra_scheduling.jobs.stages import Stages
 from dra_scheduling.model.base import ObjectMeta
@@ -32,6 +33,9 @@ def replacement_of(
     description, part = stages.description, stages.parts.get(place.part)
     if description.is_stopped or description.is_spare:
         return Replacement.NONE
+    if hashed_gang(pod.metadata):
+        # Its successor is in another gang, for which no place can be held.
+        return min(found, Replacement.AT_A_COST)
     if place.run.attempt > description.attempt:
         return found
     if 0 <= place.run.attempt < description.attempt:

@@ -79,7 +79,7 @@ class ServiceIndex:
         if service not in self._ready and (replicas := self.replicas(service)):
             up = set(filter(self.is_ready, replicas))
             headless = {one.revision for one in replicas if one.name == WHOLE and one not in up}
-            with_workers = {one.revision for one in replicas if one.name != WHOLE}
+            with_workers = {one.revision for one in replicas if one.name != WHOLE and not one.whole_serves}
             found = (one for one in up if one.revision not in (with_workers if one.name == WHOLE else headless))
             self._ready[service] = sorted(found)
         return self._ready.get(service, [])

@@ -137,6 +137,83 @@ class LeaderWorkerTemplate(Value, frozen=True):
     leader_template: MemberTemplate | None = None
 
 
+class ExclusivePlacement(Value, frozen=True):
+    """Unless the type is None, the pods get a domain of this node label to themselves."""
+
+    type: str = ""
+    topology: str = ""
+
+    @property
+    def level(self) -> str:
+        """The node label, empty if nothing is exclusive."""
+        return "" if self.type in {"", "None"} else self.topology
+
+
+class PlacementPolicy(ExclusivePlacement, frozen=True):
+    """Of a LeaderWorkerSet's groups and subgroups, or of a DisaggregatedSet's slices."""
+
+    sub_group: ExclusivePlacement = ExclusivePlacement()
+
+
+class TopologyKey(Value, frozen=True):
+    """A node label that must have the same value for all pods."""
+
+    key: str = ""
+
+
+class SchedulingConstraints(Value, frozen=True):
+    """The server allows one topology key."""
+
+    topology: tuple[TopologyKey, ...] = ()
+
+
+class PartScheduling(Value, frozen=True):
+    """What `spec.scheduling` asks for some pods of a workload."""
+
+    scheduling_constraints: SchedulingConstraints = SchedulingConstraints()
+
+    @property
+    def level(self) -> str:
+        """The node label of the one domain that they must be in, empty for none."""
+        return next((one.key for one in self.scheduling_constraints.topology), "")
+
+
+class ReplicatedJobsScheduling(PartScheduling, frozen=True):
+    """For some replicated jobs together, or with `job` for each of their Jobs."""
+
+    target_replicated_jobs: tuple[str, ...] = ()
+    job: PartScheduling = PartScheduling()
+
+
+class ReplicaScheduling(PartScheduling, frozen=True):
+    """For each group of a LeaderWorkerSet, or for its leader and its workers."""
+
+    leader: PartScheduling = PartScheduling()
+    worker: PartScheduling = PartScheduling()
+
+
+class WorkloadScheduling(PartScheduling, frozen=True):
+    """The `spec.scheduling` of a JobSet or a LeaderWorkerSet."""
+
+    replicated_jobs: tuple[ReplicatedJobsScheduling, ...] = ()
+    replica: ReplicaScheduling = ReplicaScheduling()
+
+
+class DisaggregatedRoleSpec(Value, frozen=True):
+    """The spec of the LeaderWorkerSets of a role."""
+
+    replicas: int | None = None
+    leader_worker_template: LeaderWorkerTemplate = LeaderWorkerTemplate()
+
+
+class DisaggregatedRole(Value, frozen=True):
+    """A role of a DisaggregatedSet, such as prefill."""
+
+    name: str = ""
+    metadata: ObjectMeta = ObjectMeta()
+    spec: DisaggregatedRoleSpec = DisaggregatedRoleSpec()
+
+
 class PackConstraint(Value, frozen=True):
     """Grove's levels, as node labels."""
 
@@ -190,6 +267,13 @@ class CustomWorkloadSpec(Value, frozen=True):
     failure_policy: JobSetFailurePolicy = JobSetFailurePolicy()
     paddle_replica_specs: dict[str, WorkloadPart] = {}
     enable_dynamic_worker: bool = False
+    placement_policy: PlacementPolicy = PlacementPolicy()
+    scheduling: WorkloadScheduling = WorkloadScheduling()
+    # DisaggregatedSet
+    roles: tuple[DisaggregatedRole, ...] = ()
+    # RayJob
+    submission_mode: str = ""
+    submitter_pod_template: MemberTemplate | None = None
 
 
 class ReplicatedJobStatus(Value, frozen=True):
@@ -215,7 +299,7 @@ class TrafficTarget(Value, frozen=True):
 
 
 class CustomWorkloadStatus(Value, frozen=True):
-    """The conditions of any kind, the counters of a JobSet, the start of a job of Kubeflow, and Knative's route."""
+    """The conditions of any kind, the counters of a JobSet, Kubeflow's start, Knative's route and a RayJob's state."""
 
     conditions: tuple[WorkloadCondition, ...] = ()
     replicated_jobs_status: tuple[ReplicatedJobStatus, ...] = ()
@@ -223,6 +307,7 @@ class CustomWorkloadStatus(Value, frozen=True):
     restarts_count_towards_max: int = 0
     start_time: str = ""
     traffic: tuple[TrafficTarget, ...] = ()
+    job_deployment_status: str = ""
 
 
 class CustomWorkload(Value, frozen=True):

@@ -97,6 +97,8 @@ TENANT_INPUTS = (
         kai.scheduler/skip-podgrouper kai.scheduler/subgroup-name kai.scheduler/task-priority volcano.sh/task-spec
         app.kubernetes.io/component component notebook-name pod-template-hash controller-revision-hash
         batch.kubernetes.io/job-completion-index dask.org/cluster-name dask.org/component
+        disaggregatedset.x-k8s.io/name disaggregatedset.x-k8s.io/revision disaggregatedset.x-k8s.io/role
+        disaggregatedset.x-k8s.io/slice
         grove.io/podclique grove.io/podgang isvc.generation
         jobset.sigs.k8s.io/job-index jobset.sigs.k8s.io/jobset-name jobset.sigs.k8s.io/jobset-uid
         jobset.sigs.k8s.io/replicatedjob-name jobset.sigs.k8s.io/restart-attempt
@@ -110,7 +112,7 @@ TENANT_INPUTS = (
     """, "a place in a workload whose other members are protected"),
     TenantInput(_A, Guard.SCHEDULER, """
         kueue.x-k8s.io/workload kueue.x-k8s.io/workload-slice-name leaderworkerset.sigs.k8s.io/size
-        deployment.kubernetes.io/revision
+        deployment.kubernetes.io/revision disaggregatedset.x-k8s.io/initial-replicas
     """, "the same"),
     TenantInput(_A, Guard.SCHEDULER, """
         dra-scheduler.dev/expected-run-time kai.scheduler/expected-runtime dra-scheduler.dev/last-checkpoint

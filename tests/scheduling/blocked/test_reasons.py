@@ -43,6 +43,7 @@ WITHOUT_ROW = {
     "ClaimBeingReleased": "it ends with an eviction that is under way",
     "AdminAccessNotAllowed": "admin access is not charged",
     "NoSharedDevice": "it explains a ClaimNotCreated",
+    "FirstReplicasPending": "free room ends it",
     "TooManyDrivers": "free room ends it",
 }
 each_reason = pytest.mark.parametrize("reason", REASONS)

@@ -84,7 +84,7 @@ RayJob:
   of: ray.io/v1 RayJob
   labels: {ray.io/priority-class-name: high, priorityClassName: low}
   spec: {rayClusterSpec: &ray {headGroupSpec: *one, workerGroupSpecs: [{<<: *three, groupName: a}]}}
-  groups: ["2(headgroup:1 a:3)"]
+  groups: ["3(headgroup:1 a:3 rayjob-submitter:0)"]
   has: {priorityClassName: high}
 RayService with an autoscaler:
   of: ray.io/v1 RayService

@@ -3,12 +3,14 @@
 Each function yields the workload, the objects between it and its pods, and all the pods that it will ever have.
 """
 
+from hashlib import sha256
+
 from dra_builders.gpu_worlds import GPU_CLASS, GPU_NAME
 from dra_builders.shorthand import merged
 from dra_builders.worlds import made
 
 LWS, JOBSET = "leaderworkerset.sigs.k8s.io/", "jobset.sigs.k8s.io/"
-RACK = "rack"
+DISAGGREGATED, RACK = "disaggregatedset.x-k8s.io", "rack"
 
 
 def claim_template(gpus):
@@ -26,7 +28,10 @@ def claims_of(pod):
 
 
 def leader_worker_set(name, said):
-    """`size` counts the leader. `leader` and `workers` are the words of their templates."""
+    """`size` counts the leader. `leader` and `workers` are the words of their templates.
+
+    `fields` go into the spec. The groups of a set that is `hashed` are named as if they had numbers.
+    """
     size, segment = said.get("size", 3), said.get("segment", 0)
     leader, worker = _template(said, "leader"), _template(said, "workers")
     group = {"size": size} | ({} if said.get("bare") else {"leaderTemplate": leader, "workerTemplate": worker})
@@ -34,19 +39,45 @@ def leader_worker_set(name, said):
     notes = {f"{LWS}{'subgroup-' if segment else ''}exclusive-topology": RACK} if said.get("exclusive") else {}
     policy = said.get("policy", "LeaderReady")
     spec = {"replicas": said.get("replicas", 1), "startupPolicy": policy, "leaderWorkerTemplate": group}
+    spec |= said.get("fields", {})
     yield (top := _workload("leaderworkerset.x-k8s.io/v1", "LeaderWorkerSet", name, spec, said, notes))
-    yield (leaders := _made("apps/v1", "StatefulSet", name, {}, top, labels={f"{LWS}name": name}))
-    for replica in range(spec["replicas"]):
-        owner = leaders
+    of_set = {f"{LWS}name": name} | said.get("labels", {})
+    if said.get("hashed"):
+        yield (deployment := _made("apps/v1", "Deployment", name, {}, top, labels=of_set))
+        yield (leaders := _made("apps/v1", "ReplicaSet", name, {}, deployment, labels=of_set))
+    else:
+        yield (leaders := _made("apps/v1", "StatefulSet", name, {}, top, labels=of_set))
+    for replica in range(said.get("groups", spec["replicas"])):
+        group_index = sha256(f"{name}{replica}".encode()).hexdigest()[:40] if said.get("hashed") else str(replica)
+        owner, of_group = leaders, of_set | {f"{LWS}group-index": group_index}
         for index in range(size):
-            labels = {f"{LWS}name": name, f"{LWS}group-index": str(replica), f"{LWS}worker-index": str(index)}
+            labels = of_group | {f"{LWS}worker-index": str(index)}
             key = f"{LWS}{'subgroup' if segment else 'group'}-key"
             labels[key] = f"{name}-{replica}-{index // segment if segment else 0}"
-            own = merged(worker if index else leader, _exclusive(key, labels[key]) if notes else {})
+            own = merged(
+                worker if index else leader, _exclusive(key, labels[key]) if notes or "placementPolicy" in spec else {}
+            )
             pod_name = f"{name}-{replica}-{index}" if index else f"{name}-{replica}"
             yield (pod := _pod(pod_name, own, owner, labels, {f"{LWS}size": str(size)}))
             if not index:
-                yield (owner := _made("apps/v1", "StatefulSet", pod_name, {}, pod, labels={f"{LWS}name": name}))
+                yield (owner := _made("apps/v1", "StatefulSet", pod_name, {}, pod, labels=of_group))
+
+
+def disaggregated_set(name, said):
+    """`roles` have the words of their LeaderWorkerSets. Those that are `late` have none yet."""
+    roles = [
+        {"name": role, "spec": {"leaderWorkerTemplate": {"workerTemplate": _template({})}}} for role in said["roles"]
+    ]
+    yield (top := _workload(f"{DISAGGREGATED}/v1", "DisaggregatedSet", name, {"roles": roles}, said, {}))
+    for revision, changes in ({"": {}} | said.get("revisions", {})).items():
+        for role, own in merged(said["roles"], changes).items():
+            marks = {"name": name, "slice": "0", "revision": f"r{revision}", "role": role}
+            labels = {f"{DISAGGREGATED}/{key}": value for key, value in marks.items()}
+            words = {"size": 2, "policy": "LeaderCreated"} | said | own | {"labels": labels}
+            workload, *others = leader_worker_set(f"{role}{revision}", words)
+            if not own.get("late"):
+                yield merged(workload, {"metadata": {"labels": labels, "ownerReferences": [_reference(top)]}})
+                yield from others
 
 
 def job_set(name, said):
@@ -64,7 +95,11 @@ def job_set(name, said):
         }
         for part, one in said["jobs"].items()
     ]
-    yield (top := _workload("jobset.x-k8s.io/v1alpha2", "JobSet", name, {"replicatedJobs": jobs}, said, notes))
+    yield (
+        top := _workload(
+            "jobset.x-k8s.io/v1alpha2", "JobSet", name, {"replicatedJobs": jobs} | said.get("fields", {}), said, notes
+        )
+    )
     for part, replica in ((one, number) for one in jobs for number in range(one["replicas"])):
         job_name, spec = f"{name}-{part['name']}-{replica}", part["template"]["spec"]
         labels = {f"{JOBSET}replicatedjob-name": part["name"], f"{JOBSET}job-index": str(replica)}
@@ -89,7 +124,29 @@ def mpi_job(name, said):
         yield _pod(f"{name}-worker-{index}", worker, top, {"training.kubeflow.org/job-role": "worker"}, {})
 
 
-KINDS = {"lws": leader_worker_set, "jobset": job_set, "mpi": mpi_job}
+def ray_job(name, said):
+    """The submitter is created when the head and `size` workers run, of which the gang needs `least`."""
+    head, worker, submitter = (_template(said, role) for role in ("head", "workers", "submitter"))
+    size = said.get("size", 1)
+    group = {"groupName": "gpu", "replicas": size, "minReplicas": said.get("least", size), "template": worker}
+    spec = {"submitterPodTemplate": submitter} | said.get("fields", {})
+    yield (top := _workload("ray.io/v1", "RayJob", name, spec, said, said.get("annotations", {})))
+    spec = {"headGroupSpec": {"template": head}, "workerGroupSpecs": [group]}
+    yield (cluster := _made("ray.io/v1", "RayCluster", name, spec, top))
+    yield _pod(f"{name}-head", head, cluster, {"ray.io/group": "headgroup"}, {})
+    for index in range(size):
+        yield _pod(f"{name}-gpu-{index}", worker, cluster, {"ray.io/group": "gpu"}, {})
+    yield (job := _made("batch/v1", "Job", name, {}, top))
+    yield _pod(f"submitter-{name}", submitter, job, {}, {})
+
+
+KINDS = {
+    "lws": leader_worker_set,
+    "disaggregated": disaggregated_set,
+    "jobset": job_set,
+    "mpi": mpi_job,
+    "rayjob": ray_job,
+}
 
 
 def _template(said, role=""):

@@ -87,6 +87,9 @@ waits:
     - reasons: [GangIncomplete]
       says: ["waits for pods"]
       text: Find the members that are missing, gated or without a claim. The minimum must not exceed `parallelism`.
+    - reasons: [FirstReplicasPending]
+      says: ["has started a replica of"]
+      text: "See why the [first replicas](job-rules.md#disaggregatedsets) of the DisaggregatedSet wait."
     - reasons: [GangBeingBound, GangBeingEvicted]
       says: ["of its last attempt", "is being evicted"]
       text: Wait. The gang is tried again once its last binds or evictions have ended.

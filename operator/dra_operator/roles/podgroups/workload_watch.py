@@ -18,7 +18,7 @@ from dra_operator.watch.following import LISTED, METADATA, RECONNECT_SECONDS, fo
 from dra_operator.watch.following import WatchingApi as WatchingApi  # noqa: PLC0414  exported
 from dra_operator.watch.watches import BLIND_CHECKS
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
-from dra_scheduling.jobs.families.family import GroupedBy, OwnerKind
+from dra_scheduling.jobs.families.family import OwnerKind
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.ids import ObjectKey
 
@@ -35,12 +35,17 @@ class WorkloadWatch:
         self, api: WatchingApi, kind: OwnerKind, grouper: PodGrouper, touch: Callable[[Iterable[JobKey]], None]
     ) -> None:
         self._api, self._kind, self._grouper, self._touch = api, kind, grouper, touch
-        self._accept = JSON if kind.grouped_by is GroupedBy.SPEC or kind.routes_traffic else METADATA
+        self._accept = JSON if kind.has_content else METADATA
         self._needed = asyncio.Event()
         self._is_served = False
         self._failures = 0
         self.problem = ""
         """Why the kind cannot be followed, once that has failed again without a list in between."""
+
+    @property
+    def is_listed(self) -> bool:
+        """Whether the grouper has had all workloads of the kind."""
+        return self._is_served
 
     def expect(self) -> None:
         """Look for the kind now if it was not served, since an object of it seems to exist."""

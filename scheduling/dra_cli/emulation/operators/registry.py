@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterator, Mapping
 
 from dra_cli.emulation.operators.argo_workflows import of_workflow
 from dra_cli.emulation.operators.child_manifests import Copies, Raw, Runtimes, UnknownPodsError, child_of, overlaid
+from dra_cli.emulation.operators.disaggregated_sets import of_disaggregated_set
 from dra_cli.emulation.operators.knative_and_kserve import of_inference_service, of_knative_service
 from dra_cli.emulation.operators.spark_applications import of_spark_application
 from dra_cli.emulation.operators.train_jobs import of_train_job
@@ -21,6 +22,7 @@ OPERATORS: Mapping[tuple[str, str], Callable[[Raw, Runtimes], Iterator[Raw | Cop
     ("serving.knative.dev", "Service"): of_knative_service,
     ("serving.kserve.io", "InferenceService"): of_inference_service,
     ("sparkoperator.k8s.io", "SparkApplication"): of_spark_application,
+    ("disaggregatedset.x-k8s.io", "DisaggregatedSet"): of_disaggregated_set,
 }
 RUNTIMES = frozenset({("trainer.kubeflow.org", "TrainingRuntime"), ("serving.kserve.io", "ServingRuntime")})
 OF_CLUSTER = "Cluster"

@@ -65,7 +65,7 @@ def stalled_rollout(cluster: Cluster, pod: Pod, fits_without: Callable[[Sequence
     old, missing = list[list[Pod]](), rollout.wanted
     for replica, keys in reversed(list(rollout.replicas.items())):
         bound = [one for one in rollouts.pods(keys) if one.spec.node_name]
-        for pods in filter(None, [bound] if kind.updates_in_place else [[one] for one in bound]):
+        for pods in filter(None, [[one] for one in bound] if kind.counts_pods else [bound]):
             if replica.cohort != own.cohort:
                 old.append(pods)
             missing -= replica.cohort != own.cohort or all(map(is_up, pods))

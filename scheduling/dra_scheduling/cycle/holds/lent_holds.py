@@ -12,6 +12,7 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of, controller_of
 from dra_scheduling.devices.ledger import held_by
+from dra_scheduling.gangs.leader_holds import helper_hold
 from dra_scheduling.gangs.lost_places import has_grown
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
@@ -42,6 +43,8 @@ def places_for(cluster: Cluster, pods: Sequence[Pod]) -> Mapping[str, Hold]:
     book, jobs = cluster.holds, cluster.jobs
     if not book:
         return NOTHING_LENT
+    if (kept := helper_hold(cluster, pods[0])) is not None:
+        return {pods[0].metadata.uid: kept}
     job = jobs.job_of(pods[0])
     owners = [one for one in dict.fromkeys(map(controller_of, pods)) if book.has_for(one)]
     if not owners and not book.has_for(job.key):

@@ -40,7 +40,7 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
         return None
     holds = [hold for owner in owners_of(job, pods) for hold in cluster.holds.held_for(owner)] if cluster.holds else []
     members = [_member(cluster, job, pod) for pod in pods]
-    if None in members or any(hold.pod is not None for hold in holds):
+    if None in members or any(hold.pod is not None for hold in holds) or jobs.helped_by(pods[0]):
         return None
     # A job with other pods or a reservation shares its set with no other job. Its pods are victims for any job but
     # their own, so another job's refusal would not be true of it.

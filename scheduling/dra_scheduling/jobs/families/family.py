@@ -6,10 +6,12 @@ from enum import Enum, IntEnum, auto
 from typing import ClassVar, NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_scheduling.jobs.job import Segments
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION, MIN_SCALE_ANNOTATION, OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.crds.kueue import MANAGED_LABEL, POD_SET_LABEL, QUEUE_NAME_LABEL
 from dra_scheduling.model.crds.podgroups import NO_CONSTRAINT, PodGroupSpec, SubGroup, TopologyConstraint
 from dra_scheduling.model.metadata.fractions import FractionRequest, fraction_request, with_fraction_claim
 from dra_scheduling.model.metadata.workload_descriptions import NO_DESCRIPTION, Description
@@ -83,6 +85,19 @@ class OwnerKind(msgspec.Struct, frozen=True):
     """Whether a new replica gets the name of the one that it replaces."""
     routes_traffic: bool = False
     """Whether its status divides the requests among its revisions. The relay names the one that gets the most."""
+    spec_fields: tuple[str, ...] = ()
+    status_fields: tuple[str, ...] = ()
+    """What is read of it besides the metadata, unless it is grouped by its spec."""
+
+    @property
+    def counts_pods(self) -> bool:
+        """Whether a rollout counts single pods, even those of a gang."""
+        return not self.updates_in_place and self.grouped_by is not GroupedBy.SPEC
+
+    @property
+    def has_content(self) -> bool:
+        """Whether more than its metadata is read."""
+        return bool(self.grouped_by is GroupedBy.SPEC or self.spec_fields or self.status_fields)
 
 
 Kinds = tuple[OwnerKind, ...]
@@ -103,13 +118,17 @@ class GangShape(msgspec.Struct, frozen=True):
 
 
 class ShapeInput(NamedTuple):
-    """A workload, the terms of it and its owners, and the pods that the group has so far, which no family reads."""
+    """A workload, the terms of it and its owners, and the pods that the group has so far."""
 
     workload: CustomWorkload
     terms: OwnerTerms
     pods: Sequence[Pod] = ()
     gang: str = ""
     """As in `MemberPlace`."""
+    owners: Sequence[CustomWorkload] = ()
+    """Those above the workload, the lowest first."""
+    parts: Sequence[CustomWorkload] = ()
+    """The workloads below it that its gang is made of, and their other revisions."""
 
 
 class Run(NamedTuple):
@@ -145,6 +164,16 @@ class MemberPlace(NamedTuple):
     """Tells the gangs of one workload apart."""
 
 
+class RolePlace(NamedTuple):
+    """The place that a pod has among the first replicas of a service's roles, if its replica is one of them."""
+
+    owner: OwnerReference
+    place: MemberPlace
+    role: str
+    is_first: bool | None
+    """None if its replicas have no numbers, so that the scheduler chooses one."""
+
+
 class ServiceKey(NamedTuple):
     """Identifies a service by the workload that stays the same through a rollout."""
 
@@ -161,6 +190,8 @@ class Replica(NamedTuple):
     revision: str = ""
     is_extra: bool = False
     """Whether its group is beyond the replicas that the workload wants, or has been."""
+    whole_serves: bool = False
+    """Whether the replica `WHOLE` takes requests without any other."""
 
     @property
     def cohort(self) -> tuple[str, bool]:
@@ -242,6 +273,14 @@ class WorkloadFamily:
         """Return the object that describes the gang of a pod with the family's `label`."""
         return None
 
+    def role_place(self, meta: ObjectMeta) -> RolePlace | None:  # noqa: ARG002 - a default
+        """Return what a pod with the family's `label` has to do with the first replicas of its service."""
+        return None
+
+    def rolled_out_as(self, meta: ObjectMeta) -> OwnerKind | None:  # noqa: ARG002 - a default
+        """Return the kind whose rules a rollout of the pod follows, if that is not the kind that groups it."""
+        return None
+
     def application(self, pod: Pod, terms: OwnerTerms) -> str:  # noqa: ARG002 - a default
         """Return the name of the job, which is no gang, of a pod with the family's `label`."""
         return ""
@@ -305,6 +344,16 @@ def constraint_of(terms: OwnerTerms, *templates: ObjectMeta) -> TopologyConstrai
     return found.constraint
 
 
+def requiring(constraint: TopologyConstraint, level: str) -> TopologyConstraint:
+    """Return the constraint with a level that `spec.scheduling` requires, if any. Raises `UngroupableError`."""
+    if not level:
+        return constraint
+    if constraint.required_topology_level not in {"", level}:
+        levels = f'"{level[:100]}", and an annotation "{constraint.required_topology_level[:100]}"'
+        raise UngroupableError(f"for the same pods, spec.scheduling requires the level {levels}; remove one")
+    return replace(constraint, required_topology_level=level)
+
+
 def segmentation(template: ObjectMeta, terms: OwnerTerms) -> tuple[int, TopologyConstraint]:
     """Return the size of segments, 0 for none, and the constraint of each. Raises `UngroupableError`."""
     own = OwnerTerms.of(template).over(terms)
@@ -320,6 +369,11 @@ def carried(template: MemberTemplate) -> MemberTemplate | None:
         # Annotations are not kept, so the claim that admission makes of them is.
         pod = with_fraction_claim(pod, request)
     return MemberTemplate(ObjectMeta(labels=template.metadata.labels), pod.spec) if pod.spec.containers else None
+
+
+def is_for_kueue(meta: ObjectMeta) -> bool:
+    """Whether Kueue has admitted a pod or template, or is going to decide on that."""
+    return not meta.labels.keys().isdisjoint((POD_SET_LABEL, QUEUE_NAME_LABEL, MANAGED_LABEL))
 
 
 def has_ended(workload: CustomWorkload, *conditions: str) -> bool:

@@ -1,15 +1,15 @@
 """JobSet, and Kubeflow's TrainJob, which makes one. A part is a replicated job, and each of its Jobs a leaf."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from dra_scheduling.jobs.families import family
 from dra_scheduling.jobs.families.built_in import COMPLETION_INDEX
 from dra_scheduling.jobs.families.family import GangShape, GroupedBy, MemberPlace, OwnerKind, Replacement, subgroup_name
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION, OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.crds.podgroups import SubGroup
+from dra_scheduling.model.crds.podgroups import SubGroup, TopologyConstraint
 from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description
-from dra_scheduling.model.workload_specs import CustomWorkload, JobSetStartup, ReplicatedJob
+from dra_scheduling.model.workload_specs import CustomWorkload, JobSetStartup, ReplicatedJob, ReplicatedJobsScheduling
 
 REPLICATED_JOB, JOB_INDEX = "jobset.sigs.k8s.io/replicatedjob-name", "jobset.sigs.k8s.io/job-index"
 JOBSET = OwnerKind(
@@ -22,7 +22,7 @@ NODE_SELECTOR_STRATEGY = "alpha.jobset.sigs.k8s.io/node-selector"
 
 
 class JobSets(family.WorkloadFamily):
-    """JobSets, by the rules of JobSet 0.12."""
+    """JobSets, by the rules of JobSet 0.12 and 0.13."""
 
     kinds: family.Kinds = (
         JOBSET,
@@ -38,16 +38,25 @@ class JobSets(family.WorkloadFamily):
         # A restart takes all pods, so it makes up only for a loss of the whole gang.
         has_surplus = written < len(jobs) or any(_minimum(one) < _pods(one) for one in jobs)
         parts = list(_parts(workload, jobs, may_restart=not has_surplus))
+        asked = {name: one for one in workload.spec.scheduling.replicated_jobs for name in one.target_replicated_jobs}
+        bundles = _bundles(workload, jobs)
+        if bundles and written < len(jobs):
+            raise family.UngroupableError(
+                f"spec.scheduling keeps several replicated jobs in one domain, so remove {MIN_MEMBER_ANNOTATION}"
+            )
+        above = list(dict.fromkeys(bundles.values()))
         description = Description(
             parts=tuple(one for one in parts if one != DescribedPart(one.name)),
             needs=written if written < len(jobs) else None,
             is_stopped=workload.spec.suspend or family.has_ended(workload, "Completed", "Failed"),
             attempt=workload.status.restarts,
             may_grow=family.may_have_grown(workload, is_elastic=False),
+            bundles=tuple(one.name for one in above),
         )
-        minimum = max(min(written, sum(not one.is_later for one in parts)), 1)
-        subgroups = tuple(group for one in jobs for group in _subgroups(one, given.terms))
-        return GangShape(minimum, subgroups, description=description)
+        at_once = {bundles.get(job.name, job.name) for job, part in zip(jobs, parts, strict=True) if not part.is_later}
+        subgroups = (*above, *(group for one in jobs for group in _subgroups(one, given.terms, asked, bundles)))
+        constraint = family.requiring(given.terms.constraint, workload.spec.scheduling.level)
+        return GangShape(max(min(written, len(at_once)), 1), subgroups, constraint=constraint, description=description)
 
     def place(self, meta: ObjectMeta, terms: OwnerTerms) -> MemberPlace | None:  # noqa: ARG002 - the labels say all
         """Return the leaf of the pod's Job."""
@@ -80,10 +89,32 @@ def _minimum(job: ReplicatedJob) -> int:
     return family.annotated(OwnerTerms.of(job.template.metadata).min_member, MIN_MEMBER_ANNOTATION, _pods(job))
 
 
-def _subgroups(job: ReplicatedJob, terms: OwnerTerms) -> Iterator[SubGroup]:
+def _bundles(workload: CustomWorkload, jobs: Sequence[ReplicatedJob]) -> dict[str, SubGroup]:
+    """Return the subgroup above each replicated job that `spec.scheduling` keeps in one domain with others."""
+    found: dict[str, SubGroup] = {}
+    for entry in (one for one in workload.spec.scheduling.replicated_jobs if one.level):
+        names = [one.name for one in jobs if one.name in entry.target_replicated_jobs]
+        if names[1:]:
+            # No `subgroup_name` has two dashes in a row.
+            name = f"with--{subgroup_name(names[0])}"
+            found |= dict.fromkeys(names, SubGroup(name, "", None, len(names), TopologyConstraint("", entry.level)))
+    return found
+
+
+def _subgroups(
+    job: ReplicatedJob,
+    terms: OwnerTerms,
+    scheduling: Mapping[str, ReplicatedJobsScheduling],
+    bundles: Mapping[str, SubGroup],
+) -> Iterator[SubGroup]:
     name, minimum = subgroup_name(job.name), _minimum(job)
+    asked = scheduling.get(job.name) or ReplicatedJobsScheduling()
     constraint = family.constraint_of(terms, job.template.metadata, job.template.spec.template.metadata)
-    yield SubGroup(name, min_sub_group=job.size)
+    constraint = family.requiring(constraint, asked.job.level)
+    if job.name in bundles:
+        yield SubGroup(name, bundles[job.name].name, min_sub_group=job.size)
+    else:
+        yield SubGroup(name, min_sub_group=job.size, topology_constraint=TopologyConstraint("", asked.level))
     for index in range(job.size):
         yield SubGroup(f"{name}-replica-{index}", name, minimum, topology_constraint=constraint)
 

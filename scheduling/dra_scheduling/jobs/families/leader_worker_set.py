@@ -1,6 +1,11 @@
-"""LeaderWorkerSet. Each replica is a gang of a leader and its workers."""
+"""LeaderWorkerSet. Each replica is a gang of a leader and its workers.
 
-from collections.abc import Iterator
+A StatefulSet creates the leaders and numbers their groups. With `groupIdentity: Hash` a Deployment does, and each
+group has a random key that no later one gets. Either is named after the set.
+"""
+
+import re
+from collections.abc import Iterator, Mapping
 
 from msgspec.structs import replace
 
@@ -9,13 +14,13 @@ from dra_scheduling.jobs.families.family import GangShape, GroupedBy, MemberPlac
 from dra_scheduling.jobs.job import Segments
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.crds.podgroups import NO_CONSTRAINT, SubGroup
+from dra_scheduling.model.crds.podgroups import NO_CONSTRAINT, SubGroup, TopologyConstraint
 from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description, LeaderLayout
 from dra_scheduling.model.node_selectors import LabelSelector
 from dra_scheduling.model.node_selectors import NodeSelectorRequirement as Requirement
 from dra_scheduling.model.pod_topology import PodAffinity, PodAffinityTerm
 from dra_scheduling.model.pods import Affinity, Pod
-from dra_scheduling.model.workload_specs import MOST_REPLICAS, MemberTemplate
+from dra_scheduling.model.workload_specs import MOST_REPLICAS, CustomWorkloadSpec, MemberTemplate, PlacementPolicy
 
 _PREFIX = "leaderworkerset.sigs.k8s.io/"
 LWS_NAME, LWS_GROUP, LWS_WORKER = f"{_PREFIX}name", f"{_PREFIX}group-index", f"{_PREFIX}worker-index"
@@ -24,22 +29,24 @@ GROUP_KEY, SEGMENT_KEY = f"{_PREFIX}group-key", f"{_PREFIX}subgroup-key"
 EXCLUSIVE_TOPOLOGY, EXCLUSIVE_SEGMENTS = f"{_PREFIX}exclusive-topology", f"{_PREFIX}subgroup-exclusive-topology"
 LEADER, WORKERS = "leader", "workers"
 _TOGETHER, _GANG = "replica", "group-"
+_KEY_LENGTH = 40
+_HASHED_GANG = re.compile(f"{_GANG}[0-9a-f]{{{_KEY_LENGTH}}}$")
+LEADER_WORKER_SET = OwnerKind(
+    "leaderworkerset.x-k8s.io",
+    "LeaderWorkerSet",
+    GroupedBy.SPEC,
+    "leaderworkersets",
+    replacement=Replacement.FREE,
+    rolling_update="spec.rolloutStrategy.rollingUpdateConfiguration",
+    updates_in_place=True,
+)
+HASHED_SET = replace(LEADER_WORKER_SET, updates_in_place=False)
 
 
 class LeaderWorkerSets(family.WorkloadFamily):
-    """LeaderWorkerSets, by the rules of LeaderWorkerSet 0.10."""
+    """LeaderWorkerSets, by the rules of LeaderWorkerSet 0.10 to 1.1."""
 
-    kinds: family.Kinds = (
-        OwnerKind(
-            "leaderworkerset.x-k8s.io",
-            "LeaderWorkerSet",
-            GroupedBy.SPEC,
-            "leaderworkersets",
-            replacement=Replacement.FREE,
-            rolling_update="spec.rolloutStrategy.rollingUpdateConfiguration",
-            updates_in_place=True,
-        ),
-    )
+    kinds: family.Kinds = (LEADER_WORKER_SET,)
     lifetimes = family.services("leaderworkerset.x-k8s.io", "LeaderWorkerSet")
     replica_labels = LWS_NAME, LWS_GROUP
 
@@ -48,24 +55,26 @@ class LeaderWorkerSets(family.WorkloadFamily):
         spec, notes = given.workload.spec, given.workload.metadata.annotations
         group, workers = spec.leader_worker_template, spec.leader_worker_template.worker_template
         annotated, segment = family.segmentation(workers.metadata, given.terms)
+        of_group, of_segments = exclusive_levels(spec.placement_policy, notes)
+        together, of_leader, of_workers = _constraints(spec, given.terms)
         layout = LeaderLayout(
             size=group.size,
             segment_size=group.sub_group_policy.sub_group_size or min(annotated, MOST_REPLICAS),
             is_leader_apart=group.sub_group_policy.sub_group_policy_type == "LeaderExcluded",
-            leader=family.constraint_of(given.terms, (group.leader_template or workers).metadata),
-            workers=family.constraint_of(given.terms, workers.metadata),
+            leader=of_leader,
+            workers=of_workers,
             segment=segment,
-            exclusive_segment_level=notes.get(EXCLUSIVE_SEGMENTS, "") if group.sub_group_policy.sub_group_size else "",
+            exclusive_segment_level=of_segments if group.sub_group_policy.sub_group_size else "",
         )
-        is_later = spec.startup_policy == "LeaderReady" or EXCLUSIVE_TOPOLOGY in notes
+        is_later = spec.startup_policy == "LeaderReady" or of_group or EXCLUSIVE_TOPOLOGY in notes
         parts = (DescribedPart(WORKERS, after_ready=(LEADER,), template=family.carried(workers)),) if is_later else ()
         description = Description(
             parts,
             is_spare=spec.replicas is not None and family.whole_number(given.gang.removeprefix(_GANG)) >= spec.replicas,
-            exclusive_level=notes.get(EXCLUSIVE_TOPOLOGY, ""),
+            exclusive_level=of_group,
             layout=layout,
         )
-        return _shape(description, layout)
+        return replace(_shape(description, layout), constraint=together)
 
     def resized(self, description: Description, size: int) -> GangShape | None:
         """Return the gang of a replica of another size. In a rolling update, the spec has that of the new ones."""
@@ -88,14 +97,20 @@ class LeaderWorkerSets(family.WorkloadFamily):
         place = self.place(given.meta, OwnerTerms()) or given.place
         return family.Replica(given.owner, place.gang, place.run.revision), place.run.size or given.minimum
 
+    def rolled_out_as(self, meta: ObjectMeta) -> OwnerKind | None:
+        """Return that groups without numbers are replaced by ones of other names."""
+        return HASHED_SET if hashed_gang(meta) else None
+
     def parent(self, meta: ObjectMeta) -> OwnerReference | None:
-        """Return the leaders' StatefulSet, which is named after the set, for that of a leader pod's workers."""
+        """Return the owner of the leaders, for the StatefulSet of a leader pod's workers."""
         is_of_workers = LWS_NAME in meta.labels and meta.controller is not None and meta.controller.kind == "Pod"
         return self.above_controller(meta) if is_of_workers else None
 
     def above_controller(self, meta: ObjectMeta) -> OwnerReference | None:
-        """Return the StatefulSet of the leaders."""
-        return OwnerReference("apps/v1", "StatefulSet", meta.labels[LWS_NAME]) if LWS_NAME in meta.labels else None
+        """Return the StatefulSet or Deployment of the leaders."""
+        if LWS_NAME not in meta.labels:
+            return None
+        return OwnerReference("apps/v1", "Deployment" if hashed_gang(meta) else "StatefulSet", meta.labels[LWS_NAME])
 
     def later_pod(self, template: MemberTemplate, leader: Pod, leaf: str, description: Description) -> MemberTemplate:
         """Return a worker with its leader's group labels, and with the terms that keep exclusive groups apart."""
@@ -110,6 +125,23 @@ class LeaderWorkerSets(family.WorkloadFamily):
             if level and key in labels:
                 affinity = exclusively(affinity, key, labels[key], level)
         return MemberTemplate(replace(template.metadata, labels=labels), replace(template.spec, affinity=affinity))
+
+
+def hashed_gang(meta: ObjectMeta) -> str:
+    """Return the gang of a pod, or of its StatefulSet, if the group has a random key; else an empty string."""
+    key = meta.labels.get(LWS_GROUP, "")
+    return f"{_GANG}{key}" if len(key) == _KEY_LENGTH else ""
+
+
+def hashed_gang_in(group: str) -> str:
+    """Return the `hashed_gang` that the name of a PodGroup ends with, empty if there is none."""
+    return found[0] if (found := _HASHED_GANG.search(group)) else ""
+
+
+def exclusive_levels(policy: PlacementPolicy, annotations: Mapping[str, str]) -> tuple[str, str]:
+    """Return the node labels of which each group, and each subgroup, has a domain to itself; empty for none."""
+    of_group = policy.level or annotations.get(EXCLUSIVE_TOPOLOGY, "")
+    return of_group, policy.sub_group.level or annotations.get(EXCLUSIVE_SEGMENTS, "")
 
 
 def exclusively(affinity: Affinity, key: str, value: str, level: str) -> Affinity:
@@ -128,6 +160,21 @@ def _with_term(terms: PodAffinity, level: str, *requirements: Requirement) -> Po
     return (
         terms if term in known else replace(terms, required_during_scheduling_ignored_during_execution=(*known, term))
     )
+
+
+def _constraints(spec: CustomWorkloadSpec, terms: OwnerTerms) -> tuple[TopologyConstraint, ...]:
+    """Return the constraints of a group, of its leader and of its workers. Raises `UngroupableError`."""
+    if spec.scheduling.level:
+        raise family.UngroupableError(
+            "each replica is a gang of its own, so spec.scheduling cannot keep all in one domain; "
+            "set the constraint in spec.scheduling.replica, or use podAffinity"
+        )
+    asked, group = spec.scheduling.replica, spec.leader_worker_template
+    leader = family.constraint_of(terms, (group.leader_template or group.worker_template).metadata)
+    workers = family.requiring(family.constraint_of(terms, group.worker_template.metadata), asked.worker.level)
+    # One pod is always in one domain. With the workers' constraint, the leader would have to be in theirs.
+    leader = leader if asked.leader.level == asked.worker.level else family.requiring(leader, asked.leader.level)
+    return family.requiring(terms.constraint, asked.level), leader, workers
 
 
 def _shape(description: Description, layout: LeaderLayout) -> GangShape:

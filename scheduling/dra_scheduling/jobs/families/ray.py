@@ -9,13 +9,29 @@ from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import SubGroup
 from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description
-from dra_scheduling.model.workload_specs import WorkloadPart
+from dra_scheduling.model.pods import Container, PodSpec, ResourceRequirements
+from dra_scheduling.model.workload_specs import CustomWorkload, MemberTemplate, WorkloadPart
 
 RAY_CLUSTER, RAY_GROUP, NODE_TYPE = "ray.io/cluster", "ray.io/group", "ray.io/node-type"
 REPLICA_NAME, REPLICA_INDEX = "ray.io/worker-group-replica-name", "ray.io/worker-group-replica-index"
 RAY_HEAD, REDIS_CLEANUP = "headgroup", "redis-cleanup"
 RAY_SERVICE = "RayService"
-_ENDS_BY_OWNER = {"RayJob": True, RAY_SERVICE: False}
+RAY_JOB = OwnerKind(
+    "ray.io",
+    "RayJob",
+    GroupedBy.POD,
+    "rayjobs",
+    is_relayed=True,
+    serves_running_job=True,
+    spec_fields=("submissionMode", "submitterPodTemplate"),
+    status_fields=("jobDeploymentStatus",),
+)
+SUBMITTER = "rayjob-submitter"
+SUBMITTING_MODES = "", "K8sJobMode"
+_SUBMITTING_STATES = "", "Initializing", "Running"
+_DEFAULT_REQUESTS = ResourceRequirements(requests={"cpu": "500m", "memory": "200Mi"})
+_DEFAULT_SUBMITTER = MemberTemplate(spec=PodSpec(containers=(Container(name=SUBMITTER, resources=_DEFAULT_REQUESTS),)))
+_ENDS_BY_OWNER = {RAY_JOB.kind: True, RAY_SERVICE: False}
 
 
 class Ray(family.WorkloadFamily):
@@ -25,7 +41,7 @@ class Ray(family.WorkloadFamily):
         OwnerKind(
             "ray.io", "RayCluster", GroupedBy.SPEC, "rayclusters", replacement=Replacement.FREE, has_helper_pods=True
         ),
-        OwnerKind("ray.io", "RayJob", GroupedBy.POD, "rayjobs", is_relayed=True, serves_running_job=True),
+        RAY_JOB,
         OwnerKind("ray.io", RAY_SERVICE, GroupedBy.OWNER, "rayservices"),
     )
     vital: ClassVar[Mapping[str, frozenset[str]]] = {NODE_TYPE: frozenset({"head"})}
@@ -37,7 +53,7 @@ class Ray(family.WorkloadFamily):
     lifetimes = family.services("ray.io", RAY_SERVICE) | {("ray.io", "RayCluster"): family.Lifetime.UNKNOWN}
 
     def describe(self, given: family.ShapeInput) -> GangShape:
-        """Return the head and a subgroup for each worker group."""
+        """Return the head, a subgroup for each worker group, and one for the submitter of a RayJob."""
         spec, terms = given.workload.spec, given.terms
         groups = [SubGroup(RAY_HEAD, "", 1, None, family.constraint_of(terms, spec.head_group_spec.template.metadata))]
         parts = []
@@ -54,6 +70,9 @@ class Ray(family.WorkloadFamily):
             parts.append(
                 DescribedPart(name, running_minimum=running, hosts=max(hosts, 1), replicas=replicas, most_pods=most)
             )
+        if given.owners and (submitter := _submitter(given.owners[0], given.workload)):
+            groups.append(SubGroup(SUBMITTER, "", 0))
+            parts.append(submitter)
         owner = given.workload.metadata.controller
         description = Description(
             parts=tuple(one for one in parts if one != DescribedPart(one.name)),
@@ -83,6 +102,18 @@ class Ray(family.WorkloadFamily):
         name = f"{place.part}-{place.replica}" if hosts > 1 else given.meta.name
         is_head = given.meta.labels.get(NODE_TYPE) in self.vital[NODE_TYPE]
         return family.Replica(service, family.WHOLE if is_head else name, cluster.name), hosts
+
+
+def _submitter(job: CustomWorkload, cluster: CustomWorkload) -> DescribedPart | None:
+    """Return the pod that KubeRay creates once all of the cluster runs, unless another system finds room for it."""
+    spec, state = job.spec, job.status.job_deployment_status
+    if job.kind != RAY_JOB.kind or spec.submission_mode not in SUBMITTING_MODES or state not in _SUBMITTING_STATES:
+        return None
+    template = family.carried(spec.submitter_pod_template or _DEFAULT_SUBMITTER)
+    head = cluster.spec.head_group_spec.template
+    if not template or template.spec.scheduler_name != head.spec.scheduler_name or family.is_for_kueue(head.metadata):
+        return None
+    return DescribedPart(SUBMITTER, after_ready=(RAY_HEAD,), template=template, helper_of=job.metadata.name)
 
 
 def _replicas(group: WorkloadPart) -> int:

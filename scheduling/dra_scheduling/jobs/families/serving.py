@@ -28,6 +28,7 @@ KNATIVE_SERVICE = OwnerKind(
     INFERENCE,
     is_relayed=True,
     routes_traffic=True,
+    status_fields=("traffic",),
 )
 JUPYTER_MARKS = dict.fromkeys(("component", "app.kubernetes.io/component"), "singleuser-server")
 

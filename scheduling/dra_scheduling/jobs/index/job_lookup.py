@@ -95,7 +95,7 @@ class JobLookup:
                 return job
             # Pending members share the fate of the stand-ins.
             if job.key in self._stand_ins:
-                return self.whole(job)
+                return self.with_later(job)
             return self.raised.for_pending(job) if job.key in self.raised.reached else job
         # Such a pod waits if it is pending, and counts as a lone pod if it runs.
         alone = replace(self._lone_job(pod), fault=missing_group(membership))
@@ -127,6 +127,15 @@ class JobLookup:
         """Return the job with its `later_members` in the minimum, and an exclusive topology as a required level."""
         stage = self._lifecycles.stages.get(job.key)
         return job if stage is None else stage.whole
+
+    def with_later(self, job: Job) -> Job:
+        """Return all that the job keeps room for: the `whole`, and a helper that has no node yet."""
+        stage = self._lifecycles.stages.get(job.key)
+        return job if stage is None else stage.with_helper or stage.whole
+
+    def helped_by(self, pod: Pod) -> JobKey | None:
+        """Return the gang that keeps room for a pod which is not its member, as for a RayJob's submitter."""
+        return self._lifecycles.helped.get(pod.key) if self._lifecycles.helped else None
 
     def wanted_minimum(self, job: Job) -> MemberGroup | None:
         """Return the minimum that a service asks for although it works below that; None for any other job."""

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Sequence
 
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.extended_resources.resource_names import DeviceRank
 from dra_scheduling.jobs.index.job_lookup import JobLookup
@@ -12,6 +13,7 @@ from dra_scheduling.jobs.job import (
     JobKey,
     LaterMembers,
 )
+from dra_scheduling.jobs.members.first_replicas import FIRST_REPLICAS_PENDING, FirstReplicas
 from dra_scheduling.jobs.members.member_tally import CountedMember, MemberTally
 from dra_scheduling.jobs.members.membership import (
     GroupSource,
@@ -26,6 +28,7 @@ class JobMembers(JobLookup):
     """The questions about a job's pods."""
 
     device_rank: Callable[[Pod], DeviceRank]
+    first_replicas: FirstReplicas
     _tallies: dict[JobKey, MemberTally]
     _guests: dict[JobKey, set[ObjectKey]]
 
@@ -129,6 +132,25 @@ class JobMembers(JobLookup):
     def starting_leaves(self, key: JobKey) -> set[str]:
         """Return the leaves whose pods follow the group's leader, and have yet to be created or bound."""
         return self._lifecycles.starting_leaves(key)
+
+    def awaits_first_replicas(self, job: Job) -> Refusal | None:
+        """Return that a further replica waits while another role has none, whose room it could take."""
+        role = min(self.first_replicas.role_of.get(job.key, ()), default=None)
+        if role is None or self.tally(job).counts:
+            return None
+        key, lacking = role.first_gang, "each role"
+        if (first := self._jobs.get(key)) is not None:
+            counts = self.tally(first).counts
+            others = (one for one in first.root.children if one.name != role.name)
+            empty = (one for one in others if not any(counts[leaf.name] for leaf in one.leaves()))
+            lacking = " and ".join(one.name for one in empty if not self.first_replicas.runs(key, one.name))
+        message = f"waiting until {key} has started a replica of {lacking}"
+        return Refusal(reason=FIRST_REPLICAS_PENDING, message=message, wake=ClusterEvent.MEMBERS) if lacking else None
+
+    def behind_first_replicas(self, key: JobKey) -> list[Pod]:
+        """Return the pending pods of the further replicas, if this is the gang of a service's first ones."""
+        pods = (pod for gang in self.first_replicas.followers.get(key, ()) for pod in self._members.get(gang, ()))
+        return self._pods(pod for pod in pods if pod in self._placements.unbound)
 
     def has_guests(self, job: Job) -> bool:
         """Whether a job that is no guest itself counts on members that are."""

@@ -130,6 +130,7 @@ class GroupDefinitions(ServiceReplicas, JobMembers, ABC):
                 self._set_replicas(JobKey(*key))
                 self._replaced_otherwise(self._members.get(JobKey(*key), ()))
                 self.touch_group(JobKey(*key))
+                self._regroup(self._pods(self._lifecycles.helpers_of(JobKey(*key))))
             if not (before and group):
                 self._regroup(self._pods(self._leftovers.pods_of(JobKey(*key))))
 

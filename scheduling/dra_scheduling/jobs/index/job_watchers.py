@@ -47,6 +47,8 @@ class JobWatchers(JobLookup):
 
     def _notify(self, key: JobKey) -> None:
         self.touch_group(key)
-        pods = self._pods(self._members.get(key, ()))
+        self._notify_pods(self._pods(self._members.get(key, ())))
+
+    def _notify_pods(self, pods: Sequence[Pod]) -> None:
         for watcher in self.watchers if pods else ():
             watcher(pods)

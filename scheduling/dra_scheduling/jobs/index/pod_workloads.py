@@ -16,7 +16,7 @@ from dra_scheduling.jobs.members.membership import (
 from dra_scheduling.jobs.members.replicas import lifetime_of, takes_requests
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import OwnerKey
-from dra_scheduling.jobs.owners.owner_kinds import is_notebook, is_vital, owner_kind
+from dra_scheduling.jobs.owners.owner_kinds import is_notebook, is_vital
 from dra_scheduling.jobs.pod_replacements import (
     batch_job_of,
     evictions_survived,
@@ -181,8 +181,7 @@ class PodWorkloads(JobLookup):
 
     def serves_running_job(self, pod: Pod) -> bool:
         """Whether the pod works for another job that runs already, as the submitter of a RayJob does."""
-        top = self._owners.lineage(pod).top
-        return top is not None and owner_kind(top).serves_running_job
+        return bool(self._owners.lineage(pod).helper_of)
 
     def _replacement(self, pod: Pod, spare: int = 0) -> Replacement:
         if self.is_stopped(pod):

@@ -16,6 +16,7 @@ from typing import NamedTuple
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.jobs.families.built_in import DEPLOYMENT
 from dra_scheduling.jobs.families.family import OwnerKind, TrafficShare
+from dra_scheduling.jobs.families.leader_worker_set import HASHED_SET
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.kept_queues import is_loose
 from dra_scheduling.jobs.members.membership import Membership
@@ -135,6 +136,7 @@ class Rollouts:
         spec = value.spec if isinstance(value, Deployment) else None
         if exchange(self._specs, service, spec) != spec:
             self.touch(service)
+            self.touch(service._replace(kind=HASHED_SET.kind))
 
     def touch(self, service: ServiceKey) -> None:
         """Note that a service has changed."""
@@ -164,13 +166,15 @@ class Rollouts:
         new = sorted(order[len(old) :], key=attrgetter("is_unready"))
         if not old or all(one.replica.cohort == first for one in new):
             return None
-        kind, spec = facts.kind(pods[old[0].pods[0]]), self._specs.get(service, DeploymentSpec(replicas=0))
+        kind = facts.kind(pods[old[0].pods[0]])
+        deployment = service._replace(kind=DEPLOYMENT.kind) if kind is HASHED_SET else service
+        spec = self._specs.get(deployment, DeploymentSpec(replicas=0))
         spares = {one.replica.name for one in order if one.replica.is_extra and facts.is_spare(pods[one.pods[0]])}
         wanted = len({one.name for one in known} - spares) if kind.updates_in_place else spec.wanted
         # The pods of a gang are protected together.
         gangs = set(filter(None, map(self._gang_of, new)))
         roles = {one.replica: RolloutRole.SUCCESSOR for one in old if gangs and self._gang_of(one) in gangs}
-        counts = list(accumulate([1 if kind.updates_in_place else len(one.pods) for one in (*old, *new)]))
+        counts = list(accumulate([len(one.pods) if kind.counts_pods else 1 for one in (*old, *new)]))
         for one, count in zip(new, counts[len(old) :], strict=True):
             roles[one.replica] = RolloutRole.SUCCESSOR if count <= wanted else RolloutRole.SURGE
         canaries = self._canaries(order)

@@ -20,6 +20,7 @@ from dra_scheduling.jobs.families.kserve import (
     MultiNodeModel,
     worker_deployment,
 )
+from dra_scheduling.jobs.families.leader_worker_set import LWS_NAME
 from dra_scheduling.jobs.families.serving import MAIN_REVISION_ANNOTATION
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
 from dra_scheduling.jobs.owners.owner_kinds import (
@@ -76,6 +77,8 @@ class Lineage(msgspec.Struct, frozen=True, kw_only=True):
     model: MultiNodeModel | None = None
     main_revision: str = ""
     """Of a `top` that `routes_traffic`."""
+    helper_of: str = ""
+    """The name of a `top` that `serves_running_job`."""
 
     def queue_named(self, pod: ObjectMeta) -> str:
         """Return the queue that a pod or its owners name, empty if none does."""
@@ -95,6 +98,8 @@ class _Owner(NamedTuple):
     generation: str = ""
     """Of the InferenceService that a Deployment was last updated for."""
     main_revision: str = ""
+    is_of_gang: bool = False
+    """Whether its labels show that a workload with gangs is above it."""
 
 
 class _Family(msgspec.Struct):
@@ -247,7 +252,16 @@ class OwnerIndex:
             times = time_terms(meta.annotations).over(deadline)
             terms, created = OwnerTerms.of(meta), meta.creation_timestamp
             generation = meta.labels.get(MODEL_GENERATION, "")
-            self._owners[name] = _Owner(meta.uid, parent_of(meta), terms, times, replicas, created, generation)
+            self._owners[name] = _Owner(
+                meta.uid,
+                parent_of(meta),
+                terms,
+                times,
+                replicas,
+                created,
+                generation,
+                is_of_gang=LWS_NAME in meta.labels,
+            )
         return self._retrace(name, was_known=was_known)
 
     def namespace_queue(self, namespace: str) -> str:
@@ -318,32 +332,33 @@ class OwnerIndex:
     def _walk(self, namespace: str, controller: OwnerReference) -> tuple[Lineage, tuple[OwnerKey, ...], TimeTerms]:
         chain: dict[OwnerKey, OwnerReference] = {}
         terms, times, unseen, reference, created = NO_TERMS, NO_TIMES, None, controller, ""
-        is_top_unseen, main = False, ""
+        is_top_unseen, main, is_of_gang = False, "", False
         for _ in range(LONGEST_LINEAGE):
             key = OwnerKey(*group_and_kind(reference), namespace, reference.name)
             chain[key] = reference
             relays = self._relays.get(key, {})
             owner = self._owners.get(key) or relays.get(reference.uid or min(relays, default=""))
             if owner is None or (reference.uid and owner.uid and reference.uid != owner.uid):
-                unseen, is_top_unseen = reference if key[:2] in AWAITED else None, key[:2] in _ABOVE_AWAITED
+                is_top_unseen = key[:2] in _ABOVE_AWAITED
+                unseen = reference if key[:2] in AWAITED or (is_top_unseen and is_of_gang) else None
                 break
             terms, times = terms.below(owner.terms), times.over(owner.times)
-            created, main = owner.created or created, owner.main_revision
+            created, main, is_of_gang = owner.created or created, owner.main_revision, owner.is_of_gang
             if owner.parent is None:
                 break
             reference = owner.parent
         owners = tuple(chain.values())
         subject = _subject(owners)
-        model = None
+        kind, model = owner_kind(subject), None
         if workers := worker_deployment(subject, owners[-1]):
             chain[key := OwnerKey(DEPLOYMENT.group, DEPLOYMENT.kind, namespace, workers)] = subject
             model = _model(MODEL_WORKER if subject.name == workers else MODEL_HEAD, self._owners.get(key))
         of_namespace = self._of_namespaces.get(namespace, NO_LINEAGE)
         lineage = Lineage(
             subject=subject,
-            kind=owner_kind(subject),
+            kind=kind,
             terms=terms,
-            default_class=default_class(owners),
+            default_class=default_class((subject,) if kind.grouped_by is GroupedBy.SPEC else owners),
             unseen=unseen,
             top=owners[-1],
             created=created,
@@ -352,6 +367,7 @@ class OwnerIndex:
             reads_project=of_namespace.reads_project,
             model=model,
             main_revision=main,
+            helper_of=reference.name if owner_kind(reference).serves_running_job else "",
         )
         return lineage, tuple(chain), times
 

@@ -5,7 +5,8 @@ from functools import lru_cache
 
 from dra_scheduling.jobs.families.argo import Argo
 from dra_scheduling.jobs.families.built_in import BuiltIn
-from dra_scheduling.jobs.families.family import TRAIN, Lifetime, OwnerKind, WorkloadFamily
+from dra_scheduling.jobs.families.disaggregated_set import DisaggregatedSets
+from dra_scheduling.jobs.families.family import TRAIN, Lifetime, OwnerKind, RolePlace, WorkloadFamily
 from dra_scheduling.jobs.families.grove import Grove
 from dra_scheduling.jobs.families.jobset import JobSets
 from dra_scheduling.jobs.families.kubeflow import NOTEBOOK, NOTEBOOK_LABEL, Kubeflow
@@ -17,7 +18,18 @@ from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.pods import Pod
 
-FAMILIES = (BuiltIn(), JobSets(), LeaderWorkerSets(), Ray(), Kubeflow(), Spark(), Argo(), Serving(), Grove())
+FAMILIES = (
+    BuiltIn(),
+    JobSets(),
+    LeaderWorkerSets(),
+    Ray(),
+    Kubeflow(),
+    Spark(),
+    Argo(),
+    Serving(),
+    Grove(),
+    DisaggregatedSets(),
+)
 OWNER_KINDS = tuple(kind for family in FAMILIES for kind in family.kinds)
 UNKNOWN_OWNER = OwnerKind("", "", has_relatives=True)
 WATCHED_OWNERS = tuple(one for one in OWNER_KINDS if one.plural)
@@ -73,6 +85,17 @@ def labelled_family(meta: ObjectMeta) -> WorkloadFamily | None:
         if label in meta.labels:
             return family
     return None
+
+
+def role_place(meta: ObjectMeta) -> RolePlace | None:
+    """Return what a pod has to do with the first replicas of a service of several roles; None for most pods."""
+    return family.role_place(meta) if (family := labelled_family(meta)) else None
+
+
+def rollout_kind(meta: ObjectMeta, kind: OwnerKind) -> OwnerKind:
+    """Return the kind whose rules the rollout of a pod follows, given the kind that groups it."""
+    family = labelled_family(meta) or _FAMILY_OF.get((kind.group, kind.kind), _UNKNOWN_FAMILY)
+    return family.rolled_out_as(meta) or kind
 
 
 def is_vital(pod: Pod) -> bool:

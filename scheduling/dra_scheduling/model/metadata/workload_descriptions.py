@@ -39,6 +39,10 @@ class DescribedPart(Value, frozen=True):
     """Of the pods that are created later."""
     most_pods: Annotated[int, Meta(ge=0)] | None = None
     """How many pods its controller creates, if that is fewer than the replicas that are written, which Kueue counts."""
+    segments: tuple[Annotated[int, Meta(ge=1)], int] | None = None
+    """Their size and first index, in a gang of which several parts can have segments."""
+    helper_of: str = ""
+    """The workload that creates its one pod. That pod is no member: the gang only starts with room for it."""
 
     @property
     def is_later(self) -> bool:
@@ -56,6 +60,14 @@ class LeaderLayout(Value, frozen=True):
     workers: TopologyConstraint = NO_CONSTRAINT
     segment: TopologyConstraint = NO_CONSTRAINT
     exclusive_segment_level: str = ""
+
+
+class DescribedRole(Value, frozen=True):
+    """A subgroup that is a leader with its workers, in a gang of several."""
+
+    name: str
+    exclusive_level: str = ""
+    layout: LeaderLayout | None = None
 
 
 class Description(Value, frozen=True):
@@ -83,6 +95,9 @@ class Description(Value, frozen=True):
     """Whether it is a job or a service, where its kind can be either or a label says so."""
     service: str = ""
     """The name of the service that the workload is one revision of."""
+    roles: tuple[DescribedRole, ...] = ()
+    bundles: tuple[str, ...] = ()
+    """The subgroups that only keep several parts in one domain."""
 
 
 NO_DESCRIPTION = Description()

@@ -12,6 +12,8 @@ from dra_operator.roles.podgroups.role import PodGroupsRole
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.families.disaggregated_set import SET_LABELS
+from dra_scheduling.jobs.families.leader_worker_set import LWS_GROUP, LWS_NAME, LWS_WORKER
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.model.crds.podgroups import MANAGED_BY
 from dra_scheduling.model.metadata.workload_descriptions import SURGE_ANNOTATION
@@ -23,6 +25,7 @@ WORKLOAD = "/apis/kubeflow.org/v1/namespaces/n/paddlejobs/w"
 GROUP = "/apis/scheduling.run.ai/v2alpha2/namespaces/n/podgroups/pg-w-u"
 OWNER = {"apiVersion": "kubeflow.org/v1", "kind": "PaddleJob", "name": "w", "uid": "u", "controller": True}
 SET = OWNER | {"apiVersion": "leaderworkerset.x-k8s.io/v1", "kind": "LeaderWorkerSet"}
+SETS = f"/apis/{SET['apiVersion']}/namespaces/n/leaderworkersets/"
 
 
 def workload(replicas):
@@ -30,8 +33,9 @@ def workload(replicas):
     return {"metadata": metadata, "spec": {"paddleReplicaSpecs": {"Worker": {"replicas": replicas}}}}
 
 
-def pod(name, owner=OWNER, **annotations):
+def pod(name, owner=OWNER, labels=None, **annotations):
     metadata = {"name": name, "namespace": "n", "uid": name, "ownerReferences": [owner], "annotations": annotations}
+    metadata["labels"] = labels or {}
     return read({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"schedulerName": "dra-scheduler"}})
 
 
@@ -40,7 +44,7 @@ class Stage(MemoryApi):
 
     def __init__(self):
         super().__init__()
-        self.asked, self.told = asyncio.Queue(), []
+        self.asked, self.told, self.deleted = asyncio.Queue(), [], asyncio.Queue()
         self.cache, self.cluster, self.written = Cache(), Cluster(grouping=Grouping.WATCHED), asyncio.Queue()
         leadership = Leadership(Role.PODGROUPS, lambda _: None, lambda: 0.0)
         leadership.take()
@@ -59,7 +63,9 @@ class Stage(MemoryApi):
             self.asked.put_nowait(self.objects[path]["metadata"]["generation"])
 
     def _show_group(self, change):
-        if change.kind.kind == "PodGroup":
+        if change.kind.kind == "PodGroup" and change.after is None:
+            self.deleted.put_nowait(change.before["metadata"]["name"])
+        elif change.kind.kind == "PodGroup":
             group = read(change.after)
             self.cache.put(group)
             self.show(group)
@@ -133,7 +139,7 @@ async def test_a_running_gang_takes_a_replacement_without_the_role(stage):
 async def test_the_mark_of_a_surge_outlasts_a_scale_up_but_not_its_pods(stage):
     def scale(replicas):
         body = workload(replicas) | {"spec": {"replicas": replicas, "leaderWorkerTemplate": {"size": 1}}}
-        stage.put(f"/apis/{SET['apiVersion']}/namespaces/n/leaderworkersets/w", body)
+        stage.put(SETS + "w", body)
 
     async def is_marked():
         return SURGE_ANNOTATION in (await stage.written.get()).metadata.annotations
@@ -151,6 +157,39 @@ async def test_the_mark_of_a_surge_outlasts_a_scale_up_but_not_its_pods(stage):
 
     scale(0)
     assert await is_marked()
+
+
+async def test_the_group_of_a_replica_without_a_number_is_deleted_after_its_last_pod(stage):
+    stage.put(SETS + "w", workload(1) | {"spec": {"leaderWorkerTemplate": {"size": 1}}})
+    stays, goes = (pod(key, SET, {LWS_NAME: "w", LWS_GROUP: key * 40, LWS_WORKER: "0"}) for key in "ab")
+    for one in (stays, goes):
+        stage.show(one)
+        await stage.written.get()
+
+    stage.show(replace(stays, metadata=replace(stays.metadata, deletion_timestamp="2026-01-01T00:00:00Z")))
+    stage.delete_pod(goes)
+
+    assert await stage.deleted.get() == f"pg-w-u-group-{'b' * 40}"
+
+
+async def test_the_gang_of_a_revision_is_deleted_after_its_last_leader_worker_set(stage):
+    owner = {"apiVersion": "disaggregatedset.x-k8s.io/v1", "kind": "DisaggregatedSet", "name": "pd", "uid": "pd"}
+    stage.server.serve(custom_kind(owner["apiVersion"], owner["kind"]))
+    stage.put(f"/apis/{owner['apiVersion']}/namespaces/n/disaggregatedsets/pd", {"metadata": {"uid": "pd"}})
+    for revision in "ab":
+        labels = dict(zip(SET_LABELS, ("pd", "0", revision, "decode"), strict=True))
+        metadata = {"uid": revision, "labels": labels, "ownerReferences": [owner | {"controller": True}]}
+        stage.put(SETS + revision, {"metadata": metadata, "spec": {}})
+        leader = pod(
+            revision, SET | {"name": revision, "uid": revision}, labels | {LWS_NAME: revision, LWS_WORKER: "0"}
+        )
+        stage.show(leader)
+        await stage.written.get()
+        stage.delete_pod(leader)
+
+    await stage.request("DELETE", SETS + "b")
+
+    assert await stage.deleted.get() == "pg-pd-slice-0-b"
 
 
 async def test_a_required_level_that_the_group_lacks_is_reported(stage):

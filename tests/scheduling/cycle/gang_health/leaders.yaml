@@ -294,3 +294,144 @@ a leader no longer waits for room for its workers once the namespace has opted o
   steps:
     leader: {opts_in: true, creates: [llm-0], admitted: *opted-in, waits: {llm-0: does not fit}}
     the label is removed: {opts_in: false, binds: llm-0@n1}
+
+a placementPolicy keeps the rack for the workers, behind the gate of every new leader:
+  world: &two-racks
+    nodes: {a1: {gpus: 2, labels: {rack: a}}, b1: {gpus: 2, labels: {rack: b}}, b2: {gpus: 2, labels: {rack: b}}}
+  workloads: {llm: {kind: lws, size: 4, policy: LeaderCreated, fields: &placed {placementPolicy: {type: ExclusiveTopology, topology: rack}}}}
+  steps:
+    gated: {creates: [llm-0], admitted: {spec: {schedulingGates: [{name: group-replacement}]}}, held: {}}
+    the gate is lifted: {creates: [llm-0], binds: llm-0@b*, charged: {default-queue: 4}}
+    workers: {creates: [llm-0-*], binds: 3 llm-0-*@b*, held: {}}
+
+groups without numbers are gangs:
+  world: {nodes: {n1: {gpus: 5}}}
+  workloads: {llm: {kind: lws, hashed: true, replicas: 2}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@n1, held: {n1: 2}}
+    the other has no room: {creates: [llm-1], waits: {llm-1: does not fit}}
+    workers: {creates: [llm-0-*], binds: 2 llm-0-*, held: {}}
+
+spec.scheduling keeps a replica in one rack:
+  world: *two-racks
+  workloads: {llm: {kind: lws, policy: LeaderCreated, fields: {scheduling: {replica: &in-rack {schedulingConstraints: {topology: [{key: rack}]}}}}}}
+  steps: {all: {creates: [llm-*], binds: 3 llm-*@b*}}
+
+spec.scheduling keeps the workers in one rack, and not their leader:
+  world: *two-racks
+  workloads: {llm: {kind: lws, size: 5, policy: LeaderCreated, fields: {scheduling: {replica: {leader: *in-rack, worker: *in-rack}}}}}
+  steps: {all: {creates: [llm-*], binds: 'llm-0@a1, 4 llm-0-*@b*'}}
+
+spec.scheduling keeps a JobSet in one rack:
+  world: *two-racks
+  workloads: {set: {kind: jobset, jobs: {x: {}, y: {pods: 2}}, fields: {scheduling: *in-rack}}}
+  steps: {all: {creates: [set-*], binds: 3 set-*@b*}}
+
+spec.scheduling keeps some replicated jobs in one rack, of which one comes later:
+  world: *two-racks
+  workloads:
+    set:
+      kind: jobset
+      jobs: {x: {pods: 2}, y: {pods: 2, after: x}, z: {pods: 2}}
+      fields: {scheduling: {replicatedJobs: [{<<: *in-rack, targetReplicatedJobs: [x, y]}, {targetReplicatedJobs: [z]}]}}
+  steps:
+    first: {creates: ['set-[xz]-*'], binds: '2 set-x-*@b*, 2 set-z-*@a1'}
+    later: {creates: [set-y-*], binds: 2 set-y-*@b*}
+
+spec.scheduling keeps each Job in one rack:
+  world: *two-racks
+  workloads:
+    set: {kind: jobset, jobs: {x: {pods: 3, replicas: 2}}, fields: {scheduling: {replicatedJobs: [{job: *in-rack, targetReplicatedJobs: [x]}]}}}
+  steps:
+    six GPUs are not enough: {creates: [set-*], waits: {set-*: rack}}
+    more: {adds: {nodes: {a2: {gpus: 1, labels: {rack: a}}}}, binds: 6 set-*}
+
+the first prefill and decode start together, before any further replica:
+  world: {nodes: {n1: {gpus: 4}}}
+  workloads: {pd: {kind: disaggregated, roles: &roles {decode: {replicas: 2}, prefill: {replicas: 2}}}}
+  steps:
+    decode: {creates: [decode-*], waits: {decode-0*: waits for pods, decode-1*: a replica of prefill}}
+    prefill: {creates: [prefill-*], binds: '2 decode-0*, 2 prefill-0*'}
+    room for one more: {adds: {nodes: {n2: {gpus: 2}}}, binds: 2 decode-1*}
+    a replica is lost: {removes: [Pod/prefill-0*], seconds: 5}
+    and gets its place: {creates: [prefill-0*], binds: 2 prefill-0*@n1}
+    its loss for good evicts no other role: {removes: [Pod/prefill-0*], seconds: 900, binds: 2 prefill-1*}
+
+no role starts while the other has no room:
+  world: {nodes: {n1: {gpus: 3}}}
+  workloads: {pd: {kind: disaggregated, roles: *roles}}
+  steps:
+    all: {creates: [decode-*, prefill-*], waits: {'*-0': does not fit, '*-1-1': has started a replica}}
+    more: {adds: {nodes: {n2: {gpus: 5}}}, binds: '4 decode-*, 4 prefill-*'}
+
+a role is awaited before its LeaderWorkerSet exists:
+  world: {nodes: {n1: {gpus: 8}}}
+  workloads: {pd: {kind: disaggregated, roles: {decode: {}, prefill: {late: true}}}}
+  steps: {decode: {creates: [decode-*], waits: {decode-*: waits for pods}}}
+
+a role without replicas, or of another scheduler, is not awaited:
+  world: {nodes: {n1: {gpus: 8}}}
+  workloads: {pd: {kind: disaggregated, roles: {decode: {replicas: 2}, prefill: {replicas: 0}, router: {spec: {schedulerName: other}}}}}
+  steps: {decode: {creates: [decode-*], binds: 4 decode-*}}
+
+a new revision starts its roles together, beside the old one:
+  world: {nodes: {n1: {gpus: 7}}}
+  workloads: {pd: {kind: disaggregated, roles: {decode: {}, prefill: {}}, revisions: {'2': {}}}}
+  steps:
+    old: {creates: [decode-*, prefill-*], binds: '2 decode-*, 2 prefill-*'}
+    new: {creates: [decode2-*, prefill2-*], waits: {'*2-*': does not fit}}
+    the old one is drained: {removes: [Pod/decode-*, Pod/prefill-*], seconds: 120, binds: '2 decode2-*, 2 prefill2-*'}
+
+without numbers, the oldest replica of each role is its first:
+  world: {nodes: {n1: {gpus: 4}}}
+  workloads: {pd: {kind: disaggregated, hashed: true, roles: {decode: {replicas: 2}, prefill: {groups: 2}}}}
+  steps:
+    decode: {creates: [decode-*], waits: {decode-*: wait}}
+    prefill: {creates: [prefill-0*], binds: '2 decode-*, 2 prefill-0*'}
+    a replica is lost: {removes: [Pod/prefill-0*], seconds: 5}
+    another gets its place: {creates: [prefill-1*], binds: 2 prefill-1*}
+
+the first replicas keep a rack for each role's workers, and their segments:
+  world: *two-racks
+  workloads: {pd: {kind: disaggregated, roles: {decode: {size: 4, fields: *placed}, prefill: {policy: LeaderReady, segment: 1}}}}
+  steps:
+    leaders: {creates: [decode-0, prefill-0], binds: 'decode-0@b*, prefill-0@a1', charged: {default-queue: 6}}
+    workers: {creates: [decode-0-*, prefill-0-*], binds: '3 decode-0-*@b*, prefill-0-1@a1', held: {}}
+
+reclaim takes further replicas, and then the first ones together:
+  world: {nodes: {n1: {gpus: 8}}, quotas: {web: 0, lab: 8}}
+  workloads: {pd: {kind: disaggregated, queue: web, roles: *roles}}
+  steps:
+    all: {creates: [decode-*, prefill-*], binds: '4 decode-*, 4 prefill-*'}
+    some: {pods: {one: {gpus: 4, queue: lab}}, evicts: '2 decode-1*, 2 prefill-1*', reason: Reclaim, binds: one@n1}
+    more: {pods: {two: {queue: lab}}, evicts: '2 decode-0*, 2 prefill-0*', reason: Reclaim, binds: two@n1}
+
+a RayJob's cluster starts with room for its submitter:
+  world: {nodes: {n1: {gpus: 5}}}
+  workloads: {one: {kind: rayjob}, two: {kind: rayjob}}
+  steps:
+    clusters: {creates: [one-*, two-*], binds: 2 one-*, held: {n1: 1}, waits: {two-*: not created yet}}
+    strangers get only the rest: {pods: {stranger: {count: 3}}, binds: 2 stranger-*}
+    it goes before an equal pod: {creates: [submitter-one], binds: submitter-one@n1, held: {}}
+    its retry has the same room: {removes: [Pod/submitter-one], held: {n1: 1}}
+
+the limit leaves room for a submitter, which further workers do not take:
+  world: {nodes: {n1: {gpus: 8}}, quotas: {q: {quota: 4, limit: 4}}}
+  workloads: {one: {kind: rayjob, queue: q, size: 3, least: 1}}
+  steps:
+    cluster: {creates: [one-*], binds: 'one-head@n1, 2 one-gpu-*', held: {n1: 1}, charged: {q: 4}}
+    submitter: {creates: [submitter-one], admitted: {metadata: {labels: {kai.scheduler/queue: q}}}, binds: submitter-one@n1, charged: {q: 4}}
+
+a submitter need not be in the rack of its cluster:
+  world: *two-racks
+  workloads: {one: {kind: rayjob, size: 3, annotations: {kai.scheduler/topology-required-placement: rack}}}
+  steps:
+    cluster: {creates: [one-*], binds: 4 one-*@b*, held: {a1: 1}}
+    submitter: {creates: [submitter-one], binds: submitter-one@a1, held: {}}
+
+no room is kept for a submitter that does not come, or is another scheduler's:
+  world: {nodes: {n1: {gpus: 4}}}
+  workloads:
+    one: {kind: rayjob, fields: {submissionMode: HTTPMode}}
+    two: {kind: rayjob, submitter: {spec: {schedulerName: other}}}
+  steps: {clusters: {creates: [one-*, two-*], binds: '2 one-*, 2 two-*', held: {}}}

@@ -15,7 +15,7 @@ from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, dra
 from dra_cases.web_sites import site_of_objects
 from dra_cli.commands.simulate.json_output import result_of
-from dra_cli.emulation.gang_labels import add_workload
+from dra_cli.emulation.gang_labels import add_workload, is_custom_workload
 from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider
@@ -30,6 +30,7 @@ from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
 from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.members.membership import is_relay
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.opt_in_terms import OptInTerms
 from dra_scheduling.model.base import ObjectMeta
@@ -81,14 +82,16 @@ class Run:
         self.grouper = PodGrouper(DEFAULT_SETTINGS.scheduler_names)
         self.workloads, self.to_come = [], {}
         for name, said in case["workloads"].items():
-            workload, *others = KINDS[said["kind"]](name, said)
-            add_workload(self.grouper, workload)
-            self.workloads.append(workload)
-            self.to_come |= {one["metadata"]["uid"]: one for one in others}
+            for one in KINDS[said["kind"]](name, said):
+                if is_custom_workload(one):
+                    add_workload(self.grouper, one)
+                    self.workloads.append(one)
+                else:
+                    self.to_come[one["metadata"]["uid"]] = one
 
     def restart(self):
         api = self.played.api
-        for group in api.of(PodGroup):
+        for group in (one for one in api.of(PodGroup) if not is_relay(one.metadata)):
             report = group_report(api.cluster, api.cluster.jobs.get(JobKey(*group.key)), {})
             api.put(replace(group, status=pod_group_status(report, group.status, time_of(api.time))))
         self.played = WatchedCluster(api.objects.values(), self.settings, (), time_of(api.time))
@@ -109,7 +112,7 @@ class Run:
             self._create(merged(pod, step.admitted))
         for key in self.grouper.groups if step.creates else ():
             group = self.grouper.group(key)
-            if api.get(type(group), group.key) is None:
+            if group is not None and api.get(PodGroup, group.key) is None:
                 api.put(group)
 
     def play(self, step):
