@@ -23,6 +23,7 @@ class WaitKind(StrEnum):
     PROMISED_DEVICES = "PromisedDevices"
     KARPENTERS_NODE = "KarpentersNode"
     INITIALIZED_CONDITION = "InitializedCondition"
+    DEAD_NODE = "DeadNode"
     REPLACEMENT = "Replacement"
     DRAIN = "Drain"
     MACHINE_DELETION = "MachineDeletion"
@@ -140,6 +141,13 @@ WAITS: dict[WaitKind, WaitRule] = {
         "the role `nodeclaims` or Karpenter to call a sound node initialized",
         "Another node would need the same program.",
         remedy=_NOT_ENDED,
+    ),
+    WaitKind.DEAD_NODE: WaitRule(
+        _CLAIM,
+        "its initialized node to be ready again, while that is empty",
+        "It is removed as `Empty`, even if nodes that are not ready use up its NodePool's budgets.",
+        _BOOT_SECONDS,
+        "from the last change of `Ready`",
     ),
     WaitKind.REPLACEMENT: WaitRule(
         _CLAIM,

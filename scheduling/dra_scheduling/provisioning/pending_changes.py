@@ -73,7 +73,7 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
     whose published devices count, None if they all do. `replanning` says whose devices are free because the pods
     `going` end or are planned anew. `in_flight` are the NodeClaims to come, in the order in which they are asked.
     `candidates` are the closed nodes that a simulation takes away. `wide` are the ledger's entries of claims that are
-    planned anew, and whose devices several nodes reach.
+    planned anew, and whose devices several nodes reach. The `doubted` nodes stay, but the plan does not count on them.
     """
 
     going: frozenset[str] = frozenset()
@@ -84,6 +84,7 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
     in_flight: tuple[NodeClaim, ...] = ()
     candidates: tuple[Node, ...] = ()
     wide: tuple[Source, ...] = ()
+    doubted: frozenset[str] = frozenset()
 
     @classmethod
     def of(  # noqa: PLR0913 - all but the cluster are optional

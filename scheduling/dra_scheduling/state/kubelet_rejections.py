@@ -75,8 +75,8 @@ class KubeletRejections(ClockReader):
     def __iter__(self) -> Iterator[KubeletRejection]:
         return (one for some in self._by_node.values() for one in some.values())
 
-    def add(self, pod: Pod) -> None:
-        """Take note of a rejected pod. kubelet gives it a start time, but by the node's clock."""
+    def add(self, pod: Pod) -> KubeletRejection:
+        """Take note of a rejected pod, and return its entry. kubelet gives it a start time, but by the node's clock."""
         meta, status = pod.metadata, pod.status
         time = min(max(seconds_of(status.start_time), seconds_of(meta.creation_timestamp)), self.now)
         if status.reason == ADMISSION_ERROR:
@@ -85,6 +85,7 @@ class KubeletRejections(ClockReader):
             resources = (status.reason.removeprefix(OUT_OF),) if status.reason.startswith(OUT_OF) else ()
         concerned = _concerned(pod, resources)
         self._put(KubeletRejection(time, meta.uid, pod.spec.node_name, status.reason, meta.namespace, concerned))
+        return self._by_node[pod.spec.node_name][meta.uid]
 
     def keep_only(self, rejections: Iterable[KubeletRejection]) -> None:
         """Know these rejections and no others."""

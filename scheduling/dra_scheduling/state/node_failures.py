@@ -1,11 +1,12 @@
 """What follows when a pod has failed on a node: its bind has failed, or kubelet has rejected it.
 
 Such a failure leaves no trace that a rule could read, and ties between nodes are broken by name. Without this, the pod
-or its replacement would return to the same node for ever. There are three answers, whatever has failed:
+or its replacement would return to the same node for ever. There are four answers, whatever has failed:
 
 1. After one failure the node is tried last.
 2. After repeated ones it is refused for a while, so that the job looks for room elsewhere.
 3. While the job itself may be the cause, it gets no new node, and evicts nobody (`cluster/failed_nodes`).
+4. Until a pod has started there again, no other node is removed on the strength of its room.
 
 `kubelet_rejections` and `failed_binds` count the failures, and say whom they concern.
 """
@@ -13,9 +14,11 @@ or its replacement would return to the same node for ever. There are three answe
 from collections.abc import Callable
 from typing import NamedTuple
 
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bind_faults import BindFault
 from dra_scheduling.model.ids import DeviceID, ObjectKey
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import ADMISSION_ERROR, Pod
 from dra_scheduling.state.cluster_clock import ClusterClock
 from dra_scheduling.state.failed_binds import MOST_REMEMBERED, FailedBind, FailedBinds
 from dra_scheduling.state.kubelet_rejections import Avoidance, KubeletRejections
@@ -34,6 +37,18 @@ class FailedNode(NamedTuple):
     devices: tuple[DeviceID, ...] = ()
 
 
+class NodeDoubt(Value, frozen=True):
+    """The last failure on a node on which no pod has started since, or with `of_devices` none that has devices.
+
+    Time does not end it. A job that was drained for that room would find that out by failing, and get a new node, which
+    would be drained again.
+    """
+
+    node: str
+    time: float
+    of_devices: bool = False
+
+
 class NodeFailures:
     """The failures of a cluster. `pod_named` returns a pod, and `gang_of` the name of its gang, empty for none."""
 
@@ -45,26 +60,33 @@ class NodeFailures:
         self.binds = FailedBinds(clock, self._is_waiting)
         self.has_any = False
         """False only if there are no failures. Every pod asks, so it is no method."""
+        self.doubts: dict[str, NodeDoubt] = {}
+        """By node. They outlast the failures, and do not count for `has_any`."""
 
     def add_rejection(self, pod: Pod) -> None:
         """Take note that kubelet has rejected the pod."""
-        self.rejections.add(pod)
+        rejection = self.rejections.add(pod)
+        self._doubt(rejection.node, rejection.time, of_devices=rejection.reason == ADMISSION_ERROR)
         self.has_any = True
 
     def add_bind(self, failed: FailedBind) -> None:
         """Take note of a failed bind."""
         self.binds.add(failed)
+        self._doubt(failed.node, failed.last, of_devices=failed.fault is BindFault.DEVICES)
         self.has_any = True
 
     def bound(self, pod: Pod) -> None:
         """Take note that the pod has its node."""
         if self.binds:
             self.binds.succeeded(self.job_of(pod), pod.metadata.uid, pod.spec.node_name)
+        if (doubt := self.doubts.get(pod.spec.node_name)) is not None and _disproves(pod, doubt):
+            del self.doubts[doubt.node]
 
     def forget_node(self, name: str) -> None:
         """Give the next node of that name a fresh start."""
         self.rejections.forget_node(name)
         self.binds.forget_node(name)
+        self.doubts.pop(name, None)
 
     def recount(self) -> None:
         """Take note that `rejections` or `binds` were given other failures."""
@@ -111,9 +133,19 @@ class NodeFailures:
         """Return when the next node opens to some pods, or a pod may get a new one."""
         return min(filter(None, (self.rejections.next_end(), self.binds.next_end())), default=None)
 
+    def _doubt(self, node: str, time: float, *, of_devices: bool) -> None:
+        before = self.doubts.get(node, NodeDoubt(node, time))
+        self.doubts[node] = NodeDoubt(node, max(before.time, time), before.of_devices or of_devices)
+
     def _is_waiting(self, key: ObjectKey, uid: str) -> bool:
         pod = self._pod_named(key)
         return pod is not None and pod.metadata.uid == uid and not pod.spec.node_name
+
+
+def _disproves(pod: Pod, doubt: NodeDoubt) -> bool:
+    """Whether the pod has started since the failure. The API server's times have whole seconds."""
+    is_later = pod.status.phase == "Running" and seconds_of(pod.bound_at) >= doubt.time // 1
+    return is_later and (not doubt.of_devices or pod.has_claims or bool(charge_of(pod).from_plugin))
 
 
 def controller_name(pod: Pod) -> str:

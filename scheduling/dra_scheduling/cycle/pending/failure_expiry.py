@@ -8,6 +8,7 @@ from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.state.failed_binds import PATIENCE_SECONDS, REMEMBERED_SECONDS, FailedBind
 from dra_scheduling.state.kubelet_rejections import AVOID_SECONDS, WINDOW_SECONDS, KubeletRejection
+from dra_scheduling.state.node_failures import NodeDoubt
 
 
 class FailureExpiry(LoopPart):
@@ -18,9 +19,11 @@ class FailureExpiry(LoopPart):
         cluster: Cluster,
         rejections: Iterable[KubeletRejection],
         binds: Iterable[FailedBind],
+        doubts: Iterable[NodeDoubt],
         time: float | None,
     ) -> None:
         self._cluster, self._failures, self._next_sweep = cluster, cluster.failures, 0.0
+        self._failures.doubts = {one.node: one for one in doubts}
         if time is not None:
             cluster.clock.now = time
             self._keep_only(rejections, binds)
@@ -29,7 +32,12 @@ class FailureExpiry(LoopPart):
         """Return the failures that still count, since their pods may be gone."""
         now, binds = self._cluster.clock.now, tuple(self._failures.binds)
         recent = tuple(sorted(self._recent(now), key=lambda one: one.uid))
-        return {"rejections": recent, "failed_binds": binds, "rejections_time": now if recent or binds else None}
+        return {
+            "rejections": recent,
+            "failed_binds": binds,
+            "node_doubts": tuple(one for _, one in sorted(self._failures.doubts.items())),
+            "rejections_time": now if recent or binds else None,
+        }
 
     def advance(self, now: float) -> ClusterEvent | None:
         """Let time pass, and wake pods if a node has opened."""
@@ -41,6 +49,9 @@ class FailureExpiry(LoopPart):
         if self._next_sweep <= now:
             self._next_sweep = now + AVOID_SECONDS
             self._keep_only(self._recent(now), self._failures.binds)
+            # A rejected pod can outlast its node.
+            for node in self._failures.doubts.keys() - self._cluster.nodes.keys():
+                del self._failures.doubts[node]
         return ClusterEvent.NODE if has_opened else None
 
     def next_time(self) -> float | None:

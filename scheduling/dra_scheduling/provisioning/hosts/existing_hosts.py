@@ -372,7 +372,7 @@ class ExistingNodes:
         return name in self._there and bool(self._there[name].pods)
 
     def _host(self, name: str) -> PlannedNode | None:
-        if name in self._situation.closed or name not in self._cluster.nodes:
+        if name in self._situation.closed or name in self._situation.doubted or name not in self._cluster.nodes:
             return None
         host = self._there.get(name)
         if host is None:

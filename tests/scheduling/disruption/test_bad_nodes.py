@@ -1,0 +1,106 @@
+"""Nodes that are dead or on which pods have failed: when they go, and whether others go for their room."""
+
+import pytest
+from msgspec.structs import replace
+
+from dra_cases.fleet import NOW, Fleet
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cluster.failed_nodes import note_refused_binding
+from dra_scheduling.disruption import DisruptionView, WhatIfOptions, next_decision
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import PodCondition
+
+ONE_AT_A_TIME = {"budgets": [{"nodes": "1"}]}
+FAILED_AT = seconds_of(NOW) - 7200
+
+
+def going(fleet: Fleet) -> list[str]:
+    fleet.cluster.clock.now = seconds_of(NOW)
+    decision = next_decision(DisruptionView(fleet.cluster), WhatIfOptions(now=NOW))
+    return sorted(claim.status.node_name for claim in decision.claims) if decision else []
+
+
+def add_dead_node(fleet: Fleet, name: str, seconds: float = 900) -> None:
+    fleet.node(name, ready="Unknown")
+    node = fleet.cluster.nodes[name].node
+    ready = replace(node.ready, last_transition_time=time_of(seconds_of(NOW) - seconds))
+    fleet.cluster.apply(replace(node, status=replace(node.status, conditions=(ready,))))
+
+
+@pytest.mark.parametrize(("seconds", "gone"), [(899, []), (900, ["a"])])
+def test_a_dead_node_goes_though_it_uses_up_the_budget_itself(seconds: int, gone: list[str]) -> None:
+    fleet = Fleet(disruption=ONE_AT_A_TIME)
+    add_dead_node(fleet, "a", seconds)
+    fleet.pod("stuck", "a")
+    stuck = fleet.cluster.pod(ObjectKey("default", "stuck"))
+    fleet.cluster.apply(replace(stuck, metadata=replace(stuck.metadata, deletion_timestamp=time_of(FAILED_AT))))
+    fleet.node("sound")
+
+    assert going(fleet) == gone
+
+
+def test_dead_nodes_go_in_turns() -> None:
+    fleet = Fleet(disruption=ONE_AT_A_TIME)
+    add_dead_node(fleet, "a")
+    add_dead_node(fleet, "b")
+    assert going(fleet) == ["a"]
+
+    fleet.node("going", notes={"dra-scheduler.dev/disruption": "{}"})
+    assert going(fleet) == []
+
+
+@pytest.mark.parametrize(
+    ("disruption", "has_pod"),
+    [({"budgets": [{"nodes": "0"}]}, False), ({"consolidateAfter": "Never"}, False), (ONE_AT_A_TIME, True)],
+    ids=["shut budget", "never consolidated", "a pod that tolerates it"],
+)
+def test_a_dead_node_stays_for_what_keeps_any_other(disruption: dict, *, has_pod: bool) -> None:
+    fleet = Fleet(disruption=disruption)
+    add_dead_node(fleet, "a")
+    if has_pod:
+        fleet.pod("one", "a")
+
+    assert going(fleet) == []
+
+
+def two_half_full_nodes() -> Fleet:
+    """Return a fleet in which only the pod of `a` may move, and only to `b`."""
+    fleet = Fleet()
+    for name in ("a", "b"):
+        fleet.node(name, "gpu-2")
+    fleet.pod("one", "a", gpus=1)
+    fleet.pod("two", "b", gpus=1, notes={"karpenter.sh/do-not-disrupt": "true"})
+    fleet.remove_kind("gpu-1")
+    return fleet
+
+
+@pytest.mark.parametrize(
+    ("bound_at", "phase", "gone"),
+    [(FAILED_AT - 1, "Running", []), (FAILED_AT + 1, "Pending", []), (FAILED_AT + 1, "Running", ["a"])],
+)
+def test_no_node_goes_for_the_room_of_a_failed_one_until_a_pod_has_started_there(
+    bound_at: float, phase: str, gone: list[str]
+) -> None:
+    fleet = two_half_full_nodes()
+    one, two = (fleet.cluster.pod(ObjectKey("default", name)) for name in ("one", "two"))
+    note_refused_binding(fleet.cluster, one, "b", FAILED_AT)
+
+    scheduled = PodCondition(type="PodScheduled", status="True", last_transition_time=time_of(bound_at))
+    fleet.cluster.failures.bound(replace(two, status=replace(two.status, phase=phase, conditions=(scheduled,))))
+
+    assert going(fleet) == gone
+
+
+@pytest.mark.parametrize(("reason", "gone"), [("UnexpectedAdmissionError", []), ("OutOfcpu", ["a"])])
+def test_a_pod_without_devices_does_not_show_that_they_work_again(reason: str, gone: list[str]) -> None:
+    fleet = two_half_full_nodes()
+    fleet.pod("plain", "b")
+    plain = fleet.cluster.pod(ObjectKey("default", "plain"))
+    failed = replace(plain.status, phase="Failed", reason=reason, start_time=time_of(FAILED_AT))
+    fleet.cluster.apply(replace(plain, status=failed))
+    assert going(fleet) == []
+
+    scheduled = PodCondition(type="PodScheduled", status="True", last_transition_time=NOW)
+    fleet.cluster.failures.bound(replace(plain, status=replace(plain.status, conditions=(scheduled,))))
+
+    assert going(fleet) == gone
