@@ -30,6 +30,12 @@ def ended(pod: dict, now: str, code: int) -> dict:
     return _status(pod, now, "Failed" if code else "Succeeded", {"terminated": state})
 
 
+def rejected(now: str) -> dict:
+    """Return the status of a pod that is not admitted."""
+    message = "Pod was rejected: Allocate failed due to no healthy devices present"
+    return {"phase": "Failed", "reason": "UnexpectedAdmissionError", "message": message, "startTime": now}
+
+
 def is_restarted(pod: dict, code: int) -> bool:
     """Whether the container is started again after it has exited by itself."""
     return pod["spec"]["restartPolicy"] in ({"Always", "OnFailure"} if code else {"Always"})

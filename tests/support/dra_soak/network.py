@@ -82,6 +82,7 @@ _REFUSALS = {
     "failed": StatusError(500, "InternalError", "etcdserver: request timed out"),
 }
 _DENIAL = StatusError(403, "Forbidden", 'admission webhook "policy.example.com" denied the request')
+_WEBHOOK_FAILURE = StatusError(500, "InternalError", 'failed calling webhook "policy.example.com"')
 
 
 @dataclass(kw_only=True, eq=False)
@@ -118,6 +119,8 @@ class Network:
         """Told of each request before the server carries it out."""
         self.denies_until = 0.0
         """Until then a webhook denies every Binding."""
+        self.refusal_of: Callable[[str], int | None] = lambda _: None
+        """Returns the status with which every Binding to a node is refused, if it is."""
         self.watches: defaultdict[str, dict[OpenWatch, None]] = defaultdict(dict)
         self._newest: dict[str, int] = {}
         self._first_version = server.store.version
@@ -132,8 +135,8 @@ class Network:
         self.requests += 1
         self.digest = zlib.crc32(payload or path.encode(), self.digest ^ hash(self.loop.now) & 0xFFFFFFFF)
         body = orjson.loads(payload) if payload else None
-        if self.loop.now < self.denies_until and "/binding" in path:
-            status, answer = _DENIAL.code, _DENIAL.status
+        if "/binding" in path and (refusal := self._refusal(body)):
+            status, answer = refusal.code, refusal.status
         else:
             status, answer = self.server.handle(method, path, body, headers["Content-Type"], headers["Accept"])
         if self.tap is not None:
@@ -146,6 +149,10 @@ class Network:
         if watch.version >= self._newest.get(watch.kind.name, self._first_version):
             watch.version = self.server.store.version
         return watch
+
+    def _refusal(self, binding: dict) -> StatusError | None:
+        code = _DENIAL.code if self.loop.now < self.denies_until else self.refusal_of(binding["target"]["name"])
+        return next((one for one in (_DENIAL, _WEBHOOK_FAILURE) if one.code == code), None)
 
     def _changed(self, change: StoredChange) -> None:
         self._newest[change.kind.name] = change.version

@@ -1,5 +1,6 @@
 """What users and hardware do in a soak: the steps of a history, and those that concern drivers and machines."""
 
+from collections.abc import Mapping
 from functools import partial
 
 from dra_histories.checker import events as ev
@@ -12,7 +13,7 @@ from dra_histories.plans import TRAIN, Step, Wish
 from dra_histories.play import Outside
 from dra_soak.chores.administrator import empty_node, patch_queue
 from dra_soak.chores.chore_plans import CHEAPEN, EDIT_POOL, EMPTY_NODE, PATCHES
-from dra_soak.cluster_objects import MACHINE_GPUS, instance_type, node_pool
+from dra_soak.cluster_objects import MACHINE_GPUS, cloud_type, instance_type, node_pool
 from dra_soak.kueue_jobs import KueueJobs
 from dra_soak.plans import SoakPlan
 from dra_soak.storage.soak_storage import SoakStorage
@@ -33,11 +34,20 @@ class SoakOutside(Outside):
         self._machines, self._edition, self._duds_until = plan.machines, 0, 0.0
         self._pool_terms: dict[str, int] = {}
         self._planned = [one.name for one in plan.wishes]
-        if plan.machines:
+        if plan.machines and (defects := plan.defects):
+            world.machine = world.machine._replace(has_dra=defects.has_dra)
+            world.save(cloud_type(has_dra=defects.has_dra, has_conditions=defects.machines_have_conditions))
+            world.save(node_pool(plan.machines, has_startup_taint=defects.agent_seconds is not None))
+        elif plan.machines:
             world.save(instance_type(plan.storage and plan.storage.limits))
             world.save(node_pool(plan.machines))
             world.stored.listen("NodeClaim", self._node_claim_changed)
         world.stored.listen("Pod", self._pod_changed)
+
+    @property
+    def workloads(self) -> Mapping[str, Workload]:
+        """Those that have been submitted, now and later."""
+        return self._workloads
 
     def act(self, step: Step) -> None:
         world = self._world

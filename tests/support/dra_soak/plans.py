@@ -34,6 +34,7 @@ from dra_histories.rival_plans import FIRST_SHARED, with_rival
 from dra_histories.service_plans import FIRST_SERVICES, serving_plan, with_placeholders, with_services
 from dra_histories.two_way_plans import FIRST_TWO_WAYS, with_two_ways
 from dra_soak.chores.chore_plans import FIRST_CHORE, FIRST_CHORES, MOMENTS, chore_plan
+from dra_soak.defects.defect_plans import FIRST_DEFECTS, DefectPlan, defect_plan
 from dra_soak.idleness.use_plans import UsePlan, with_measured_use
 from dra_soak.network import WATCH_FAULTS, WRITE_FAULTS
 from dra_soak.storage.storage_plans import StoragePlan, provisioner_faults, random_storage
@@ -47,6 +48,7 @@ BLOWS = {"kill": 4, "stop": 1, "pause": 4, "cut_off": 1, "hold_back": 2, "skew":
 REBOOT = "reboot"
 """A blow that kills all replicas, so that only what is stored is left."""
 AIMS = ("", "", "", "/bindrequests", "/resourceclaims", "/binding", "/eviction", "/nodeclaims")
+AIMS_AT_DEFECTS = ("", "/bindrequests", "/resourceclaims", "/nodeclaims", "/nodes/", "/instancetypes")
 LONE_KINDS = {"Pod", "Deployment", "Job"}
 AMBUSH_CHANCE, ECHO_CHANCE, ECHO_SECONDS = 0.6, 0.5, 120.0
 FIRST_STEP = 20
@@ -144,6 +146,7 @@ class SoakPlan(NamedTuple):
     further_sets: int = 0
     """The scheduler puts jobs off as if so many more sets of equal jobs waited."""
     is_watched_at_rest: bool = False
+    defects: DefectPlan | None = None
 
     @property
     def is_sharded(self) -> bool:
@@ -162,6 +165,8 @@ class SoakPlan(NamedTuple):
 
 
 def soak_plan(seed: int) -> SoakPlan:
+    if seed >= FIRST_DEFECTS:
+        return _defects(seed)
     plan = _chores(seed) if seed >= FIRST_CHORES else _of_range(seed)
     return plan._replace(is_watched_at_rest=Random(f"rest {seed}").random() < WATCHED)
 
@@ -331,6 +336,24 @@ def _chores(seed: int) -> SoakPlan:
         ambushes=tuple(one._replace(time=max(one.time, FIRST_CHORE + 10)) for one in found.ambushes),
         settings=settings,
     )
+
+
+def _defects(seed: int) -> SoakPlan:
+    """Return bad hardware, with faults while it is first met and when time may be up. The settings are the default."""
+    dice, (plan, defects) = Random(f"soak {seed}"), defect_plan(seed)
+    lease, storms, blows = dice.choice([60, 90]), [], []
+    submits = [one.time for one in plan.steps if one.verb == "submit"]
+    joined = defects.boot_seconds
+    moments = {time + later for time in submits for later in (0, joined, joined + 15, 600, joined + 900)}
+    for time in sorted(dice.sample(sorted(moments), dice.choice([0, 1, 2, 3]))):
+        if dice.random() < 0.5 and all(one.time + one.seconds < time - 1 for one in storms):
+            storms.append(_storm(dice, time - 1, dice.choice([30, 60, 200])))
+        blow = _blow(dice, time - 0.1, lease)
+        blow = blow if blow.verb == "deny" else blow._replace(aim=dice.choice(AIMS_AT_DEFECTS), write=dice.randrange(4))
+        blows.append(blow._replace(verb=REBOOT, seconds=dice.choice([1, 8])) if dice.random() < 0.3 else blow)
+    parts = plan.nodes, plan.queues, plan.wishes, plan.steps, storms, blows
+    settings = (("DRA_LEASE_SECONDS", str(lease)),)
+    return SoakPlan(seed, *map(tuple, parts), machines=plan.machines, settings=settings, defects=defects)
 
 
 def _sooner(time: int) -> int:

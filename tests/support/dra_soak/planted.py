@@ -26,9 +26,11 @@ from dra_scheduling.disruption.execution import Close, MarkClosed, _closed_or_op
 from dra_scheduling.jobs.members.remainder_terms import RemainderTerms
 from dra_scheduling.jobs.sources.kueue_workloads import _why_stopped
 from dra_scheduling.model.crds.holds import COOLDOWN, QUEUE_SPEC, HoldSetSpec
+from dra_scheduling.nodeclaims.lifecycle import SetupDeadline
 from dra_scheduling.state.stored_holds import StoredHolds
 from dra_scheduling.volumes.node_volumes import NodeVolumes
 from dra_soak.chores.chore_plans import FIRST_CHORES
+from dra_soak.defects.defect_plans import FIRST_DEFECTS
 from dra_soak.plans import FIRST_AUTOSCALED, FIRST_FULL, FIRST_MEASURED, FIRST_MIXED, FIRST_WITH_GUESTS
 
 _WRITE_HOLDS = HoldWriter._replace
@@ -44,6 +46,8 @@ _REMAINDER = "dra_scheduling.jobs.members.remainder_terms"
 _IS_GUEST = RemainderTerms.is_guest
 _READ_HOLDS = StoredHolds.set_object
 _WRITERS = "dra_operator.roles.scheduler.writers"
+_LIFECYCLE = "dra_scheduling.nodeclaims.lifecycle"
+_FAILURES = "dra_scheduling.state.node_failures.NodeFailures"
 _KUEUE = "dra_scheduling.jobs.sources.kueue_workloads"
 
 
@@ -382,5 +386,24 @@ PLANTED = {
         "a job within its quota is reclaimed while nodes are missing",
         {"dra_scheduling.victims.final_check._explained": lambda _, found, __: found},
         FIRST_CHORES,
+    ),
+    "no-deadline": Plant(
+        "a registered node may take for ever to be initialized",
+        {f"{_LIFECYCLE}.Deadlines.of_setup": lambda *_: SetupDeadline(4e9, 4e9)},
+        FIRST_DEFECTS,
+    ),
+    "same-node": Plant(
+        "a failed bind is not held against its node", {f"{_FAILURES}.add_bind": _nothing}, FIRST_DEFECTS
+    ),
+    "restored-taint": Plant(
+        "a startup taint is put back in spite of the label", {f"{_LIFECYCLE}.DO_NOT_SYNC_TAINTS": "x"}, FIRST_DEFECTS
+    ),
+    "false-room": Plant(
+        "a node is drained for the room of one on which binds fail", {f"{_FAILURES}._doubt": _nothing}, FIRST_DEFECTS
+    ),
+    "kept-dead": Plant(
+        "a dead node uses up the budget that its removal needs",
+        {"dra_scheduling.disruption.candidates.Candidate.is_dead": lambda *_: False},
+        FIRST_DEFECTS,
     ),
 }

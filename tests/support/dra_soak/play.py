@@ -18,9 +18,12 @@ from dra_histories.move_timers import move_timers
 from dra_histories.plans import COSCHEDULING, KUBERNETES, KUEUE, VOLCANO, Step
 from dra_histories.put_off_plans import as_in_backlog
 from dra_soak.autoscaler import SoakAutoscaler
+from dra_soak.checker.bounded_waits import BoundedWaits
 from dra_soak.checker.loose_ends import idle_jobs, leftovers
 from dra_soak.checker.quiet import QuietJudge
 from dra_soak.checker.soak_checker import SoakChecker
+from dra_soak.defects.cloud import SoakCloud
+from dra_soak.defects.hardware import SoakHardware
 from dra_soak.division import TwoShards
 from dra_soak.idleness.gpu_users import GpuUsers
 from dra_soak.idleness.prometheus import VirtualPrometheus
@@ -103,12 +106,18 @@ class _Game:
         self._network.tap = self._answered
         self._network.on_arrival = self._checker.safety.shared.arrives
         self._division = TwoShards(self._world, plan) if plan.is_sharded else None
+        hardware = plan.defects and SoakHardware(self._world, self._network, plan.defects, self._counts)
         self._outside = SoakOutside(self._world, plan)
         if plan.node_group:
             SoakAutoscaler(self._world, plan, self._counts)
         self._storms = Storms(self._world, self._network, plan, self._checker, self._outside)
         if plan.use:
             self._measure()
+        if hardware:
+            self._cloud = self._storms.replicas[-1].provider = SoakCloud(self._world, hardware, plan.defects)
+            self._checker.bounded = BoundedWaits(
+                self._world, self._cloud, hardware, self._outside.workloads, self._checker.trouble
+            )
 
     def _answered(self, method: str, path: str, body: bytes | None, status: int) -> None:
         self._checker.safety.answered(method, path, body, status)
@@ -142,6 +151,8 @@ class _Game:
         self._storms.end_ambushes()
         while checker.waiting and checker.waiting.is_undecided and not checker.violation:
             await self._look()
+        if plan.defects:
+            await self._outlast_defects()
         for stream in (one for one in plan.wishes if one.every):
             self._outside.act(Step(0, "cancel", stream.name))
         if self._division is not None:
@@ -156,7 +167,27 @@ class _Game:
         await self._until_none(lambda: [*checker.loose, *leftovers(world.stored)])
         if not checker.violation:
             self._outside.fill()
-            await self._until_none(lambda: idle_jobs(world.stored, world.books, ()))
+            await self._until_none(lambda: idle_jobs(world.stored, world.books, (), machine=world.machine))
+
+    async def _outlast_defects(self) -> None:
+        """Judge the waits beside the bad hardware, and again once it is mended."""
+        checker = self._checker
+        await self._until_all_are_served(QUIET_SECONDS)
+        if not checker.violation:
+            self._cloud.mend()
+            await self._until_all_are_served(LOOK_SECONDS)
+        self._counts.update(checker.bounded.counts())
+        checker.bounded, checker.loose = None, {}
+
+    async def _until_all_are_served(self, seconds: float) -> None:
+        """Wait until for so long all pods have run that can, and each machine has been used."""
+        checker, began = self._checker, self._world.now
+        settled_at = began
+        while self._world.now < settled_at + seconds and not checker.violation:
+            await self._look()
+            settled_at = self._world.now if checker.bounded.is_undecided else settled_at
+            if self._world.now > began + LONGEST_WATCH:
+                checker.broken("rest", "the cluster is still changing")
 
     async def _watch_rest(self, since: float) -> None:
         judge, began = QuietJudge(self._world, since, self._moves), self._world.now
@@ -197,7 +228,8 @@ class _Game:
         if self._checker.waiting and self._checker.waiting.is_undecided:
             yield "rest", "a job still waits, perhaps without a good reason"
         yield from self._checker.loose
-        yield from idle_jobs(world.stored, world.books, self._plan.sharing, self._plan.storage, self._plan.refused)
+        plan = self._plan
+        yield from idle_jobs(world.stored, world.books, plan.sharing, plan.storage, plan.refused, machine=world.machine)
         if any(world.now < one.waits_until for one in world.books.gangs.values()):
             yield "rest", "a Job still backs off"
 

@@ -12,10 +12,12 @@ from random import Random
 from typing import Any, NoReturn
 
 import structlog
+from msgspec.structs import replace
 
 from dra_access.gpu_use.idle_spells import SeriesSource
 from dra_access.gpu_use.prometheus import PrometheusServer
 from dra_operator.host import HOST, OperatorHost
+from dra_operator.providers import MachineProvider
 from dra_operator.roles.scheduler.background import FOREGROUND_SECONDS
 from dra_operator.roles.scheduler.scheduling_thread import SchedulingThread
 from dra_operator.runtime import Runtime
@@ -53,6 +55,8 @@ class Replica(Weather):
         self.wall_offset, self.clock_rate = 0.0, 1.0
         self.prometheus = VirtualPrometheus(network.loop)
         """What it reads with DRA_PROMETHEUS_URL."""
+        self.provider: MachineProvider | None = None
+        """With it, the process runs only that provider's launcher."""
         self._dice = Random(dice.getrandbits(64))
         self._lives = 0
         self._life: Life | None = None
@@ -277,7 +281,11 @@ class Life(OperatorHost):
 
     async def _run(self, settings: Settings) -> None:
         try:
-            runtime = self.runtime = Runtime(settings, stop_process=self._gave_up, host=self, transport=self._link)
+            provider = self.replica.provider
+            settings = settings if provider is None else replace(settings, roles=frozenset())
+            runtime = self.runtime = Runtime(
+                settings, stop_process=self._gave_up, provider=provider, host=self, transport=self._link
+            )
             await runtime.start()
             watching = [asyncio.create_task(Reflector(runtime, one, self._link).run()) for one in runtime.watched]
             done, _ = await asyncio.wait(

@@ -8,6 +8,7 @@ from dra_histories.checker import events as ev
 from dra_histories.manifests import FAULT, FAULT_CONDITION
 from dra_histories.plans import KUEUE
 from dra_soak.checker.soak_checker import SoakChecker
+from dra_soak.cluster_objects import CLOUD
 from dra_soak.division import SHARDS
 from dra_soak.network import NO_FAULTS, FaultRates, Network
 from dra_soak.outside import SoakOutside
@@ -24,6 +25,8 @@ SHARDED = {
     **{f"{shard}-{name}": {"DRA_ROLES": "scheduler", "DRA_SHARD": shard} for shard in SHARDS for name in "ab"},
     **{name: {"DRA_ROLES": "binder,nodeclaims,podgroups,kwok"} for name in "ab"},
 }
+BESIDE_CLOUD = {**{name: {"DRA_ROLES": "scheduler,binder,nodeclaims,podgroups"} for name in "ab"}, CLOUD: {}}
+"""The last process is the provider's program."""
 HELD_BACK = ("pods", "resourceclaims", "bindrequests", "nodes", "resourceslices", "podgroups", "holdsets", "nodeclaims")
 HELD_BACK_WITH_VOLUMES = ("persistentvolumes", "persistentvolumeclaims")
 LONGEST_HOLD_BACK = 60.0
@@ -41,8 +44,8 @@ class Storms:
         self._held_back = HELD_BACK + HELD_BACK_WITH_VOLUMES * bool(plan.storage)
         self._held_back += ("workloads",) * any(one.source == KUEUE for one in plan.wishes)
         self._world, self._checker, self._dice = world, checker, Random(f"storms {plan.seed}")
-        processes = SHARDED if plan.is_sharded else {"a": {}, "b": {}}
-        settings = ENVIRONMENT | dict(plan.settings)
+        processes = BESIDE_CLOUD if plan.defects else SHARDED if plan.is_sharded else {"a": {}, "b": {}}
+        settings = ({} if plan.defects else ENVIRONMENT) | dict(plan.settings)
         self.replicas = [Replica(network, name, self._dice, settings | own) for name, own in processes.items()]
         self.ends_at = max((one.time + AIMING_SECONDS for one in plan.blows), default=0.0)
         """When the last fault is over, as far as that is known yet."""

@@ -19,7 +19,7 @@ from dra_scheduling.state.maintenance_window import MAINTENANCE_AT, MAINTENANCE_
 from dra_soak.claim_controller import ClaimController
 from dra_soak.cluster_objects import MACHINE, fabric, shared_claim
 from dra_soak.fraction_policy import with_fraction_claim
-from dra_soak.kubelet import ended, is_finished, started
+from dra_soak.kubelet import ended, is_finished, rejected, started
 from dra_soak.stored import Stored, devices_of
 from dra_soak.virtual_loop import VirtualLoop
 
@@ -52,6 +52,12 @@ class SoakWorld:
         """Each returns an object that is about to be written with what it adds."""
         self.readers: list[Callable[[ev.Event], None]] = []
         """Each is shown an event before the books are."""
+        self.machine = MACHINE
+        """What the nodes of the NodePool are like."""
+        self.kubelets: set[str] = set()
+        """The living machines whose pods it runs. The role `kwok` runs those of its own."""
+        self.rejects: Callable[[str], bool] = lambda _: False
+        """Whether the kubelet of a node admits no pod."""
         self._uids: dict[LivePod, str] = {}
         self._saved: dict[tuple[str, str, str], dict] = {}
         self._nodes: dict[str, ev.NodeSet] = {}
@@ -194,6 +200,9 @@ class SoakWorld:
         if raw := self._object(pod):
             self.stored.delete(raw, grace=0)
 
+    def has_kubelet(self, node: str) -> bool:
+        return node in self._nodes or node in self.kubelets
+
     def _admitted(self, raw: dict) -> dict:
         for webhook in self.webhooks:
             raw = webhook(raw)
@@ -230,7 +239,7 @@ class SoakWorld:
             return
         name, labels = meta["name"], meta["labels"]
         is_closed = "karpenter.sh/initialized" not in labels or bool(spec.get("taints"))
-        node = MACHINE._replace(name=name, gpus=MACHINE.gpus if new else 0, is_cordoned=is_closed)
+        node = self.machine._replace(name=name, gpus=self.machine.gpus if new else 0, is_cordoned=is_closed)
         self.racks[name] = labels.get(RACK, "")
         if self.books.nodes.get(name) != node:
             self.note(node)
@@ -292,8 +301,7 @@ class SoakWorld:
         pod.is_disrupted |= is_evicted or _has_condition(raw, "DisruptionTarget")
         self.note(self.evicted(raw) if is_evicted else ev.Deleted(pod.made.pod))
         pod.left_at, pod.is_ready = self.now, False
-        # On a machine of the NodePool, the role `kwok` is the kubelet.
-        if pod.node in self._nodes:
+        if self.has_kubelet(pod.node):
             self.after(pod.owner.wish.linger, lambda: self._is_dead(pod.node) or self.end(pod, "Failed"))
         pod.owner.wake()
 
@@ -311,7 +319,13 @@ class SoakWorld:
         pod.owner.wake()
 
     def _run(self, pod: LivePod, is_ready: bool) -> None:  # noqa: FBT001  a timer's argument
-        if pod.is_active and not pod.is_ready and pod.node in self._nodes and (raw := self._object(pod)):
+        if not (pod.is_active and not pod.is_ready and self.has_kubelet(pod.node) and (raw := self._object(pod))):
+            return
+        if self.rejects(pod.node):
+            self.note(ev.Acted(ev.REJECT, pod.made.pod))
+            self._gone(pod, "Failed")
+            self.stored.report(raw, rejected(self.stored.timestamp()))
+        else:
             self.stored.report(raw, started(raw, self.stored.timestamp(), is_ready=is_ready and not pod.made.is_broken))
 
 

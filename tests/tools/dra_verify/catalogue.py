@@ -47,6 +47,7 @@ SOAKS = {
     "services": ("FIRST=12000000",),
     "day-two": ("FIRST=13000000",),
     "chores": ("FIRST=70000000",),
+    "bad-hardware": ("FIRST=80000000",),
 }
 OF_ONE_SIZE = (
     Suite("full", ("make", "test-all", "FULL=1")),

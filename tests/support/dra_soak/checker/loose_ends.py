@@ -37,6 +37,8 @@ def idle_jobs(
     sharing: tuple[str, ...],
     storage: StoragePlan | None = None,
     refused: tuple[str, ...] = (),
+    *,
+    machine: ev.NodeSet = MACHINE,
 ) -> Faults:
     """Yield the gangs that wait, though free GPUs or machines that the NodePool still allows would hold them."""
     reserved = [
@@ -48,7 +50,7 @@ def idle_jobs(
         if hold["kind"] in RESERVATIONS
     ]
     names = [f"unlaunched-{index}" for index in range(machine_limit(stored) - len(stored.of("NodeClaim")))]
-    books.nodes |= {name: MACHINE._replace(name=name) for name in names}
+    books.nodes |= {name: machine._replace(name=name) for name in names}
     found = list(idle_faults(books, reserved, partial(can_mount, stored, storage)))
     for name in names:
         del books.nodes[name]

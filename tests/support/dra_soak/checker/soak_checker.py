@@ -14,6 +14,7 @@ from dra_histories.checker.rest import QUIET
 from dra_histories.checker.waits import PATIENCE
 from dra_soak.checker.admissions import AdmissionJudge
 from dra_soak.checker.autoscaling import excess_demand, wrong_marks
+from dra_soak.checker.bounded_waits import BLOCKED, PAID, BoundedWaits
 from dra_soak.checker.cooldowns import COOLDOWN_SECONDS, CooldownJudge
 from dra_soak.checker.daily_hours import DailyHoursJudge
 from dra_soak.checker.idle_pods import IdleJudge
@@ -46,6 +47,8 @@ INVARIANTS = {
     "mark": "a node is marked for autoscalers while it is held and no longer, and a user's mark stays",
     "hours": "the GPU hours of the days add up to the running total",
     "start": "once the faults stop, every job that fits runs",
+    BLOCKED: "while a sound node exists or can be bought, a pod starts within a bounded time",
+    PAID: "no machine is paid for nothing",
     "rest": "once the faults stop, the cluster comes to rest",
     QUIET: invariants.INVARIANTS[QUIET],
     **{name: invariants.INVARIANTS[name] for name in ("cause", "refused", "saving", "retire")},
@@ -92,6 +95,8 @@ class SoakChecker:
         self._cards = Cards()
         world.readers += self._judge_cards, self._judge_tenants
         self.waiting: Waiting | None = None
+        self.bounded: BoundedWaits | None = None
+        """Set while there is bad hardware."""
         world.stored.listen("EvictionRecord", self._record_changed)
 
     def judge_waits(self, machines: int, refused: tuple[str, ...], storage: StoragePlan | None) -> None:
@@ -122,10 +127,12 @@ class SoakChecker:
             *wrong_marks(stored, books, is_autoscaled=self._is_autoscaled),
         )
         self.loose = {one: self.loose.get(one, now) for one in ends}
+        for fault in self.bounded.faults() if self.bounded else ():
+            self.broken(*fault)
+        # A bad node keeps binds open, machines empty and gangs in part, for as long as the product's deadlines allow.
+        seconds = LOOSE_SECONDS + (self.bounded.start_seconds if self.bounded else 0)
         for (invariant, text), since in self.loose.items():
-            if now > max(since, self.trouble.ends_at) + (
-                SHOWN_SECONDS if invariant in {"demand", "mark"} else LOOSE_SECONDS
-            ):
+            if now > max(since, self.trouble.ends_at) + (SHOWN_SECONDS if invariant in {"demand", "mark"} else seconds):
                 self.broken(invariant, f"{text}, since {since:.0f}s")
         for invariant, text in self.waiting.faults(now) if self.waiting else ():
             self.broken(invariant, text)
