@@ -3,7 +3,7 @@
 import pytest
 
 from dra_guarantee.judge import judge
-from dra_histories.checker.events import ModelTerms, NodeSet, QueueSet
+from dra_histories.checker.events import Evicted, ModelTerms, NodeSet, QueueSet
 from dra_histories.plans import INFERENCE, PLACEHOLDER, TRAIN, Plan, Step, Wish
 
 pytestmark = pytest.mark.slow
@@ -102,3 +102,24 @@ WORLDS = {
 @pytest.mark.parametrize("name", WORLDS)
 def test_the_promise_holds(name):
     assert judge(WORLDS[name])[1] == []
+
+
+@pytest.mark.parametrize(("borrowed", "evicted"), [(1, {"lent"}), (4, set())])
+def test_only_a_team_that_borrows_nothing_in_sum_takes_another_model_from_its_sibling(borrowed, evicted):
+    limit = borrowed + 2
+    plan = world(
+        (NodeSet("n0", 8, model="h100"), NodeSet("n1", 4, model="l4")),
+        [
+            QueueSet("lab", limit, limit=limit),
+            of_models("a", 0, 3)._replace(parent="lab"),
+            of_models("b", 0, 0)._replace(parent="lab"),
+            of_models("c", 8, 0),
+        ],
+        on("0", "own", "Job", "a", borrowed, model="h100"),
+        on("0", "lent", "Job", "b", 2, model="h100"),
+        Wish("new", "Pod", "a", gpus=2, model="l4"),
+    )
+
+    history, _ = judge(plan)
+
+    assert {one.pod.partition("-")[0] for _, one in history if isinstance(one, Evicted)} == evicted

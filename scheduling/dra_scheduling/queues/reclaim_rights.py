@@ -131,9 +131,14 @@ class ReclaimRights:
         self.compare_with(victim_queues)
 
     def _fits_own_quota(self, demand: Amounts) -> bool:
-        leaf = self._table.tree.leaf(self._reclaimer.queue)
-        held = plus(self._held_again(leaf), self._released, -1)
-        return not self._table.above_share(leaf, demand, self._table.deserved(leaf), held)
+        """Whether it fits the quota of its model, and that of all models together.
+
+        A queue that borrows in sum fills the limit itself, and two such would take it from each other in turn.
+        """
+        table, leaf = self._table, self._table.tree.leaf(self._reclaimer.queue)
+        held, quotas, models = self._held_again(leaf), table.deserved(leaf), table.tree.models.instead_of_gpu
+        borrowed = sum(held.get(name, 0) + demand.get(name, 0) - quotas.get(name, 0) for name in models)
+        return borrowed <= 0 and not table.above_share(leaf, demand, quotas, plus(held, self._released, -1))
 
     def compare_with(self, victim_queues: frozenset[str]) -> None:
         """Take other `victim_queues`. The cluster must still be as it was when these rights were made."""
