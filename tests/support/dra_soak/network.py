@@ -135,7 +135,7 @@ class Network:
         self.requests += 1
         self.digest = zlib.crc32(payload or path.encode(), self.digest ^ hash(self.loop.now) & 0xFFFFFFFF)
         body = orjson.loads(payload) if payload else None
-        if "/binding" in path and (refusal := self._refusal(body)):
+        if method == "POST" and path.partition("?")[0].endswith("/binding") and (refusal := self._refusal(body)):
             status, answer = refusal.code, refusal.status
         else:
             status, answer = self.server.handle(method, path, body, headers["Content-Type"], headers["Accept"])
