@@ -76,6 +76,11 @@ def standing_in(cluster: Cluster, pending: Iterable[Pod]) -> Iterator[None]:
     """Let the stand-ins of these pods' groups exist within the block, in a cluster that no loop keeps."""
     jobs = {job.key: job for pod in pending if (job := cluster.jobs.get(cluster.jobs.job_of(pod).key))}
     with ExitStack() as undo:
+        # Files have a RayJob's submitter before its cluster runs, and a pod that exists gets no stand-in.
+        waiting = [job for job in jobs.values() if not cluster.jobs.tally(job).counts]
+        for pod in [pod for job in waiting for pod in cluster.jobs.helpers_of(job) if cluster.is_pending(pod)]:
+            cluster.remove(Pod, pod.key)
+            undo.callback(cluster.apply, pod)
         for value in [value for job in jobs.values() for one in stand_ins_of(cluster, job) for value in one.objects]:
             cluster.apply(value)
             undo.callback(cluster.remove, type(value), value.key)

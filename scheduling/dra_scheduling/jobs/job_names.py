@@ -9,6 +9,7 @@ import re
 from collections.abc import Callable
 from typing import NamedTuple
 
+from dra_scheduling.jobs.families.disaggregated_set import DISAGGREGATED_SET
 from dra_scheduling.jobs.job import POD_GROUP, JobKey
 from dra_scheduling.jobs.members.membership import GROUP_PREFIX, group_key
 from dra_scheduling.model.base import OwnerReference
@@ -78,7 +79,9 @@ class WorkloadName(NamedTuple):
 def job_name(key: JobKey, owner: OwnerReference | None) -> WorkloadName:
     """Return the name of a job, given the owner of its group. `JobIndex.name_of` finds that owner."""
     if owner is not None and owner.name:
-        whole = f"{group_key(key.namespace, owner).name}-"
+        # The pods of a DisaggregatedSet do not know its UID.
+        named = OwnerReference(name=owner.name) if owner.kind == DISAGGREGATED_SET.kind else owner
+        whole = f"{group_key(key.namespace, named).name}-"
         part = key.name.removeprefix(whole) if key.name.startswith(whole) else ""
         return WorkloadName(owner.kind, key.namespace, owner.name, part)
     if key.kind == POD_GROUP and (found := _WITH_UID.fullmatch(key.name)):

@@ -38,6 +38,12 @@ def disaggregated(**fields):
     return new("disaggregatedset.x-k8s.io/v1 DisaggregatedSet", {"roles": roles, **fields})
 
 
+def ray_job():
+    workers = {"groupName": "gpu", "replicas": 2, "minReplicas": 1, "template": template()}
+    ray = {"headGroupSpec": {"template": template()}, "workerGroupSpecs": [workers]}
+    return new("ray.io/v1 RayJob", {"rayClusterSpec": ray, "submitterPodTemplate": template()})
+
+
 def placed(*manifests, flags=()):
     ended = dra("simulate", "-", "-o", "json", *flags, text=as_list(manifests))
     return {one["spec"]["podName"]: one["spec"]["selectedNode"] for one in json.loads(ended.out)["bindRequests"]}
@@ -66,13 +72,21 @@ def test_each_slice_starts_in_a_rack_that_has_room_for_both_roles():
 @pytest.mark.parametrize("flags", [(), ("--for", "1m")])
 @pytest.mark.parametrize(("gpus", "pods"), [(2, 0), (3, 2), (4, 4)])
 def test_a_submitter_is_created_once_all_of_its_cluster_runs(gpus, pods, flags):
-    workers = {"groupName": "gpu", "replicas": 2, "minReplicas": 1, "template": template()}
-    ray = {"headGroupSpec": {"template": template()}, "workerGroupSpecs": [workers]}
-    job = new("ray.io/v1 RayJob", {"rayClusterSpec": ray, "submitterPodTemplate": template()})
-
-    found = placed(*racks(a=gpus), job, flags=flags)
+    found = placed(*racks(a=gpus), ray_job(), flags=flags)
 
     assert (len(found), "w-1" in found) == (pods, pods == 4)
+
+
+def test_explain_counts_the_submitter_of_a_file_as_not_created_yet():
+    ended = dra("explain", "pod", "w-gpu-0", "-f", "-", text=as_list([*racks(a=2), ray_job()]))
+
+    assert "does not fit with the pod that is not created yet" in ended.out
+
+
+def test_a_further_replica_names_the_slice_that_it_waits_for():
+    ended = dra("simulate", "-", "-o", "table", text=as_list([*racks(a=3), disaggregated()]))
+
+    assert "waiting until DisaggregatedSet w (slice-0-" in ended.out
 
 
 @pytest.mark.parametrize(

@@ -137,6 +137,10 @@ class JobLookup:
         """Return the gang that keeps room for a pod which is not its member, as for a RayJob's submitter."""
         return self._lifecycles.helped.get(pod.key) if self._lifecycles.helped else None
 
+    def helpers_of(self, job: Job) -> list[Pod]:
+        """Return the pods that the gang keeps room for, or has kept it for."""
+        return self._pods(self._lifecycles.helpers_of(job.key))
+
     def wanted_minimum(self, job: Job) -> MemberGroup | None:
         """Return the minimum that a service asks for although it works below that; None for any other job."""
         stage = self._lifecycles.stages.get(job.key)
