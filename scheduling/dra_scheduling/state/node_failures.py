@@ -94,11 +94,13 @@ class NodeFailures:
 
     def job_of(self, pod: Pod) -> str:
         """Return the `job` of the pod's failed binds. It is a name, so that it holds for a replacement."""
-        return self._gang_of(pod) or f"Pod {pod.key}"
+        return self._gang_of(pod) or _lone_job(pod)
 
     def failed_nodes(self, pod: Pod) -> list[FailedNode]:
         """Return the nodes on which the pod, its gang or its controller's pods have failed, oldest failure first."""
-        binds = (*self.binds.latest(self.job_of(pod)), *self.binds.latest(controller_name(pod)))
+        # After a restart, a member's failure may be seen before its gang.
+        names = dict.fromkeys((self.job_of(pod), _lone_job(pod), controller_name(pod)))
+        binds = (one for name in names for one in self.binds.latest(name))
         found = [FailedNode(one.last, one.node, one.fault, one.devices) for one in binds]
         found += [FailedNode(time, node) for node, time in self.rejections.latest(pod).items()]
         by_node = {one.node: one for one in sorted(found, key=lambda one: one.time)}
@@ -146,6 +148,10 @@ def _disproves(pod: Pod, doubt: NodeDoubt) -> bool:
     """Whether the pod has started since the failure. The API server's times have whole seconds."""
     is_later = pod.status.phase == "Running" and seconds_of(pod.bound_at) >= doubt.time // 1
     return is_later and (not doubt.of_devices or pod.has_claims or bool(charge_of(pod).from_plugin))
+
+
+def _lone_job(pod: Pod) -> str:
+    return f"Pod {pod.key}"
 
 
 def controller_name(pod: Pod) -> str:

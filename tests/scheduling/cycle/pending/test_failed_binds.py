@@ -15,6 +15,7 @@ from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.disruption import MarkNodeClaim
 from dra_scheduling.model.crds.bind_faults import NOBODY_EVICTED
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequestStatus
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod, PodCondition
 
 REFUSED = "could not create pods/binding default/p (403 Forbidden): no"
@@ -202,6 +203,14 @@ def test_a_gang_tries_other_nodes_in_whichever_rack(nodes, group, bad, tried):
 
     assert world.tried == tried.split()
     world.assert_consistent()
+
+
+def test_a_new_scheduler_may_see_the_failure_of_a_member_before_its_gang():
+    world = BadNodes(gang_in("2:r1 2:r2"), "n0")
+    world.play(tries=1)
+    world.restart(sorted(world.objects, key=lambda one: isinstance(one, PodGroup)))
+
+    assert (world.play(), world.tried) == ({"p": "n1", "q": "n1"}, ["n0", "n1"])
 
 
 def test_new_members_of_a_gang_keep_off_the_node_of_the_old_ones():
