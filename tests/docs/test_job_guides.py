@@ -3,6 +3,8 @@
 import json
 import re
 import signal
+import sys
+from types import SimpleNamespace
 
 import pytest
 import yaml
@@ -81,6 +83,23 @@ def test_the_training_loop_saves_the_step_in_which_the_signal_comes_and_does_not
         signal.signal(signal.SIGTERM, before)
 
     assert steps == [4]
+
+
+@pytest.mark.parametrize(
+    ("pods", "variable", "value"),
+    [(4, "GPU_PORTION", "0.25"), (10, "GPU_PORTION", "0.1"), (2, "GPU_MEMORY", "71885"), (4, "GPU_MEMORY", "35942")],
+)
+def test_programs_that_keep_to_their_fractions_fit_into_a_full_card(pods, variable, value, monkeypatch) -> None:
+    # In MiB, as published for an H200, whose slice says 143,771.
+    offered, context, limits = 143_165, 612, []
+    card = SimpleNamespace(total_memory=offered * 2**20)
+    cuda = SimpleNamespace(get_device_properties=lambda _: card, set_per_process_memory_fraction=limits.append)
+    monkeypatch.setitem(sys.modules, "torch", SimpleNamespace(cuda=cuda))
+    monkeypatch.setenv(variable, value)
+
+    exec(*blocks("docs/use/fractions.md", "python"), {})  # noqa: S102 - the manual's own example
+
+    assert 0.95 * offered < pods * (limits[0] * offered + context) <= offered
 
 
 @pytest.mark.parametrize("word", ["activeDeadlineSeconds", "expected-run-time"])
