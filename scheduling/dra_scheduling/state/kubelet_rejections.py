@@ -14,6 +14,8 @@ a lacking resource, a failed device plugin, node pressure or a shutdown.
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_scheduling.basics.mappings import exchange, grouped, move_member
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.base import Value
@@ -48,6 +50,8 @@ class KubeletRejection(Value, frozen=True):
     reason: str
     namespace: str
     concerned: tuple[Concerned, ...]
+    kept_until: float = 0.0
+    """The node is avoided at least until then, if it is avoided at all."""
 
 
 class Avoidance(NamedTuple):
@@ -95,6 +99,14 @@ class KubeletRejections(ClockReader):
         for one in kept:
             self._put(one)
 
+    def keep_avoided(self, pod: Pod, now: float, until: float) -> None:
+        """Let the pod go on avoiding the nodes that would open to it by `now`."""
+        ending = [node for node, avoidance in self.avoided_by(pod).items() if avoidance.until <= now]
+        asked = {*_asked_by(pod)}
+        for rejection in [one for node in ending for one in self._by_node[node].values() if asked & {*one.concerned}]:
+            self._by_node[rejection.node][rejection.uid] = replace(rejection, kept_until=until)
+            self._outdated.add(rejection.node)
+
     def forget_node(self, name: str) -> None:
         """Give the next node of that name a fresh start."""
         if self._by_node.pop(name, None):
@@ -112,9 +124,9 @@ class KubeletRejections(ClockReader):
     def avoided_by(self, pod: Pod) -> dict[str, Avoidance]:
         """Return the nodes that the pod avoids now, by name. The pod of a DaemonSet has no other, and avoids none."""
         self._update()
-        if not self._nodes_of or (charge := charge_of(pod)).is_daemon:
+        if not self._nodes_of or charge_of(pod).is_daemon:
             return {}
-        asked = _concerned(pod, [name for name, amount in charge.amounts.items() if amount])
+        asked = _asked_by(pod)
         found = sorted((node, self._avoided[node][one]) for one in asked for node in self._nodes_of.get(one, ()))
         return {node: one for node, one in found if one.until > self.now}
 
@@ -157,8 +169,13 @@ def _concerned(pod: Pod, resources: Iterable[str]) -> tuple[Concerned, ...]:
     return Concerned(namespace, f"{owner.kind}/{owner.name}" if owner else ""), *of_resources
 
 
+def _asked_by(pod: Pod) -> tuple[Concerned, ...]:
+    return _concerned(pod, [name for name, amount in charge_of(pod).amounts.items() if amount])
+
+
 def _avoidances(by_time: Iterable[KubeletRejection]) -> Iterator[tuple[Concerned, Avoidance]]:
     for concerned, some in grouped((each, one) for one in by_time for each in one.concerned).items():
         recent = [one for one in some if one.time >= some[-1].time - WINDOW_SECONDS]
         if len(recent) >= MOST_REJECTIONS and (concerned.namespace or len({one.namespace for one in recent}) > 1):
-            yield concerned, Avoidance(recent[-1].time + AVOID_SECONDS, recent[-1].reason)
+            last = recent[-1]
+            yield concerned, Avoidance(max(last.time + AVOID_SECONDS, last.kept_until), last.reason)

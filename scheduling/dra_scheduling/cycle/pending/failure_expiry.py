@@ -65,6 +65,12 @@ class FailureExpiry(LoopPart):
         for job, failed in ending.items():
             if self._awaits_other_room(failed, now):
                 binds.keep_closed(job, now + PATIENCE_SECONDS)
+        cluster, rejections = self._cluster, self._failures.rejections
+        if (end := rejections.next_end()) is not None and end <= now:
+            nominated = (pod for claim in cluster.inventory.claims.values() for pod in cluster.nominated_pods(claim))
+            for pod in nominated:
+                if cluster.is_pending(pod) and nominated_nodeclaim(cluster, pod):
+                    rejections.keep_avoided(pod, now, now + PATIENCE_SECONDS)
 
     def _awaits_other_room(self, failed: FailedBind, now: float) -> bool:
         cluster = self._cluster

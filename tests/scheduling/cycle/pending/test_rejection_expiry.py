@@ -216,3 +216,23 @@ def test_no_node_is_bought_for_it(reason, nodes, pod, gets_room):
     node_of_next(world, **pod)
 
     assert any(one.node_claims for one in world.run(15)) == gets_room
+
+
+@pytest.mark.parametrize("restart", ["never", "replayed"])
+def test_the_node_stays_avoided_while_the_pods_new_node_is_coming(restart):
+    supply = {"pools": {"default": {}}, "types": {"t": {"has": {GPU_NAME: 2}}}}
+    fleet = {"nodes": {"bad": {"has": {GPU_NAME: 2}}}}
+    world = RestartedWorld(fleet | supply, SchedulerSettings(plan=PlanSettings()), restart)
+    rejects(world, ago=600)
+    node_of_next(world)
+    (order,) = (order for one in world.run(15) for order in one.node_claims)
+    world.write_node_claim(order.claim)
+
+    for _ in range(3):
+        world.step(60)
+    assert "next" not in world.placed
+
+    for gone in (*objects(supply), order.claim):
+        world.remove(gone)
+    world.step(120)
+    assert world.placed["next"] == "bad"
