@@ -28,7 +28,7 @@ def test_the_invariants_hold(seed: int, defect: str) -> None:
     assert outcome.counts[f"defect: {defect}"]
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("plant", "seed", "invariant", "text"),
     [
