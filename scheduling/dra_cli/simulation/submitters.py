@@ -23,12 +23,12 @@ class LaterSubmitters:
     def without(self, objects: Iterable[KubernetesObject]) -> Iterator[KubernetesObject]:
         """Yield the objects but for these submitters."""
         for value in objects:
-            owner = value.metadata.controller if type(value) is Pod and not value.spec.node_name else None
-            if owner is not None and type(value) is Pod and owner_kind(owner) is RAY_JOB:
-                self.waiting[ObjectKey(value.metadata.namespace, cluster_name(owner.name))] = value
-                continue
-            if owner is not None and owner.kind == "RayCluster":
-                self._awaited.setdefault(ObjectKey(value.metadata.namespace, owner.name), []).append(value.key)
+            if isinstance(value, Pod) and not value.spec.node_name and (owner := value.metadata.controller):
+                if owner_kind(owner) is RAY_JOB:
+                    self.waiting[ObjectKey(value.metadata.namespace, cluster_name(owner.name))] = value
+                    continue
+                if owner.kind == "RayCluster":
+                    self._awaited.setdefault(ObjectKey(value.metadata.namespace, owner.name), []).append(value.key)
             yield value
 
     def create_due(self) -> None:

@@ -13,7 +13,7 @@ from dra_scheduling.model.workload_specs import CustomWorkload
 class _Slice(NamedTuple):
     namespace: str
     name: str
-    index: str
+    number: str
 
 
 class FirstGangs:

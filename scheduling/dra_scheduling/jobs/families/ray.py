@@ -11,6 +11,7 @@ from dra_scheduling.model.crds.podgroups import SubGroup
 from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description
 from dra_scheduling.model.pods import Container, PodSpec, ResourceRequirements
 from dra_scheduling.model.workload_specs import CustomWorkload, MemberTemplate, WorkloadPart
+from kube_cel.quantity import Quantity
 
 RAY_CLUSTER, RAY_GROUP, NODE_TYPE = "ray.io/cluster", "ray.io/group", "ray.io/node-type"
 REPLICA_NAME, REPLICA_INDEX = "ray.io/worker-group-replica-name", "ray.io/worker-group-replica-index"
@@ -29,7 +30,7 @@ RAY_JOB = OwnerKind(
 SUBMITTER = "rayjob-submitter"
 SUBMITTING_MODES = "", "K8sJobMode"
 _SUBMITTING_STATES = "", "Initializing", "Running"
-_DEFAULT_REQUESTS = ResourceRequirements(requests={"cpu": "500m", "memory": "200Mi"})
+_DEFAULT_REQUESTS = ResourceRequirements(requests={"cpu": Quantity.of("500m"), "memory": Quantity.of("200Mi")})
 _DEFAULT_SUBMITTER = MemberTemplate(spec=PodSpec(containers=(Container(name=SUBMITTER, resources=_DEFAULT_REQUESTS),)))
 _ENDS_BY_OWNER = {RAY_JOB.kind: True, RAY_SERVICE: False}
 
