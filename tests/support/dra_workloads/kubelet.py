@@ -45,6 +45,8 @@ class Kubelet:
             elif uid in self._devices and self._ready_at.get(uid, float("inf")) <= time.monotonic():
                 del self._ready_at[uid]
                 self._report(pod, started(pod, _now()))
+            elif uid in self._devices and "readinessGates" in pod["spec"]:
+                self._follow_gates(pod)
 
     def make_ready(self, pod: Json) -> None:
         """Opens the readiness gates of a running pod."""
@@ -57,6 +59,15 @@ class Kubelet:
             self._report(pod, started(pod, _now(), restarts=restarts))
         else:
             self._end(pod, code)
+
+    def _follow_gates(self, pod: Json) -> None:
+        """A controller may open and close the gates, as that of a LeaderWorkerSet with `groupIdentity: Hash` does."""
+        true = {one["type"] for one in pod["status"].get("conditions", ()) if one["status"] == "True"}
+        is_ready = true >= {"ContainersReady", *(gate["conditionType"] for gate in pod["spec"]["readinessGates"])}
+        if is_ready != ("Ready" in true):
+            self._report(
+                pod, {"conditions": [{"type": "Ready", "status": str(is_ready), "lastTransitionTime": _now()}]}
+            )
 
     def _start(self, uid: str, pod: Json) -> None:
         name, devices = pod["metadata"]["name"], self._claimed(pod) or self._from_plugin(pod)

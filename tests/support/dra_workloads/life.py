@@ -14,6 +14,7 @@ KINDS = {
     "Deployment": "apps/v1/deployments",
     "JobSet": "jobset.x-k8s.io/v1alpha2/jobsets",
     "LeaderWorkerSet": "leaderworkerset.x-k8s.io/v1/leaderworkersets",
+    "DisaggregatedSet": "disaggregatedset.x-k8s.io/v1/disaggregatedsets",
     "RayCluster": "ray.io/v1/rayclusters",
     "RayJob": "ray.io/v1/rayjobs",
     "RayService": "ray.io/v1/rayservices",
@@ -23,6 +24,7 @@ KINDS = {
 CONTROLLERS = {
     "JobSet": "jobset",
     "LeaderWorkerSet": "lws",
+    "DisaggregatedSet": "lws",
     "RayCluster": "kuberay",
     "RayJob": "kuberay",
     "RayService": "kuberay",

@@ -10,6 +10,14 @@ shapes:
     serve:
       leaderWorkerTemplate.leaderTemplate: !pod {part: new-leader}
       leaderWorkerTemplate.workerTemplate: !pod {part: new-worker}
+  - &hashed {groupIdentity: Hash, replicas: 2, leaderWorkerTemplate: *group}
+  - &prefill {replicas: 2, leaderWorkerTemplate: {size: 2, workerTemplate: !pod {part: prefill}}}
+  - &decode {replicas: 2, leaderWorkerTemplate: {size: 2, workerTemplate: !pod {part: decode}}}
+  - &roles {kind: DisaggregatedSet, spec: {roles: [{name: decode, spec: *decode}, {name: prefill, spec: *prefill}]}}
+  - &new-roles
+    serve:
+      roles.0.spec.leaderWorkerTemplate.workerTemplate: !pod {part: new-decode}
+      roles.1.spec.leaderWorkerTemplate.workerTemplate: !pod {part: new-prefill}
   - &low {priorityClassName: train}
   - &urgent {urgent: {priority: build-preemptible}}
 
@@ -169,3 +177,66 @@ lives:
         running: {filler-a: 1, filler-b: 1, leader: 1, worker: 1}
       - {delete: [filler-*], running: {leader: 1, worker: 1}}
       - {pods: {big: {gpus: 2, queue: other}}, evicts: {leader: 1, worker: 1}, running: {leader: 1, worker: 1, big: 1}}
+
+  hashed:
+    devices: claims
+    nodes: {a1: 3}
+    steps:
+      - {create: {serve: {kind: LeaderWorkerSet, spec: *hashed}}, running: {leader: 1, worker: 1}, pending: {leader: 1, worker: 1}}
+      - {add: {a2: 1}, keeps: [leader, worker], running: {leader: 2, worker: 2}}
+      - {fail: [worker], running: {leader: 2, worker: 2}}
+      - {edit: *update, running: {new-leader: 2, new-worker: 2}}
+
+  hashed-and-exclusive:
+    exclusive: leaderworkerset.sigs.k8s.io/group-key
+    nodes: {a1: 1, b1: 1, b2: 1, c1: 2}
+    steps:
+      - create: {serve: {kind: LeaderWorkerSet, annotations: *exclusive, spec: {<<: *hashed, startupPolicy: LeaderReady}}}
+        running: {leader: 2, worker: 2}
+        nodes: {serve-*: [b1, b2, c1]}
+
+  roles-start-together:
+    nodes: {a1: 3}
+    steps:
+      - {create: {serve: *roles}, pending: {prefill: 4, decode: 4}}
+      - {add: {a2: 1}, running: {prefill: 2, decode: 2}, pending: {prefill: 2, decode: 2}}
+      - {add: {a3: 4}, keeps: [prefill, decode], running: {prefill: 4, decode: 4}}
+      - {delete: [serve-*-prefill-0-1], keeps: [decode], running: {prefill: 4, decode: 4}}
+      - {edit: {serve: {roles.0.spec.replicas: 1}}, keeps: [prefill, serve-*-decode-0*], running: {prefill: 4, decode: 2}}
+
+  roles-roll-out-in-a-full-cluster:
+    devices: claims
+    nodes: {a1: 8}
+    steps:
+      - {create: {serve: *roles}, running: {prefill: 4, decode: 4}}
+      - {edit: *new-roles, running: {new-prefill: 4, new-decode: 4}}
+
+  roles-are-preempted-last-and-together:
+    nodes: {a1: 6}
+    steps:
+      - create:
+          serve: {<<: *roles, labels: *low, spec: {roles: [{name: decode, spec: *decode}, {name: prefill, spec: {<<: *prefill, replicas: 1}}]}}
+        running: {prefill: 2, decode: 4}
+      - pods: {urgent: {priority: build-preemptible, gpus: 2}}
+        evicts: {decode: 2}
+        keeps: [prefill, serve-*-decode-0*]
+        running: {urgent: 1, prefill: 2, decode: 2}
+        pending: {decode: 2}
+      - pods: {second: {priority: build-preemptible}}
+        evicts: {prefill: 2, decode: 2}
+        running: {urgent: 1, second: 1}
+        pending: {prefill: 2, decode: 4}
+
+  roles-without-numbers:
+    nodes: {a1: 4}
+    steps:
+      - create:
+          serve:
+            kind: DisaggregatedSet
+            spec:
+              roles:
+                - {name: decode, spec: {<<: *decode, groupIdentity: Hash}}
+                - {name: prefill, spec: {<<: *prefill, groupIdentity: Hash, replicas: 1, startupPolicy: LeaderReady}}
+        running: {prefill: 2, decode: 2}
+        pending: {decode: 2}
+      - {fail: [prefill], keeps: [decode], running: {prefill: 2, decode: 2}, pending: {decode: 2}}
