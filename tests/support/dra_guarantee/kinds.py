@@ -281,6 +281,7 @@ NOT_DRAWN = {
     "Argo": "its pods are lone pods that do not come back, like those among the plain Jobs",
     "Serving": "its replicas are like those of a Deployment or a LeaderWorkerSet; the histories play them",
     "Grove": "no controller plays it; its replicas are gangs that serve, like those of a LeaderWorkerSet",
+    "DisaggregatedSets": "no controller plays it; its first replicas are one such gang, and tests/workloads has it",
     "cooldown": "it keeps the devices of a force-deleted pod on purpose, for a bounded time",
     "gang-node": "it keeps a node that was launched for the gang, and these worlds buy none",
     "fresh-node": "the same for an autoscaler's node",
