@@ -3,6 +3,8 @@
 import pytest
 
 from dra_histories.checker import events as ev
+from dra_histories.checker.books import Books
+from dra_histories.checker.removals import Removals
 from dra_histories.chores.planted import CHORE_FAULTS
 from dra_histories.failures import judged
 from dra_histories.mixed_plans import plan_of
@@ -41,6 +43,33 @@ def test_a_planted_fault_is_found(name):
         found = {one.invariant: one.text for one in judged(plan_of(fault.first_seed))[1]}
 
     assert text in found.get(invariant, ""), found
+
+
+PLACE = ev.Held(places=(ev.Place("old", "a", 1),))
+LATE_BINDS = {
+    "a new pod": ([], True),
+    "promised in time": ([(900, ev.Nominated("late", "old"))], False),
+    "promised too late": ([(1500, ev.Nominated("late", "old"))], True),
+    "promised another node": ([(900, ev.Nominated("late", "other"))], True),
+    "a withdrawn promise": ([(900, ev.Nominated("late", "old")), (950, ev.Nominated("late"))], True),
+    "beside a held place": ([(1500, PLACE)], False),
+    "long after a held place": ([(1500, PLACE), (1600, ev.Held())], True),
+    "beside a hold for nobody": ([(1500, ev.Held(places=(ev.Place("old"),)))], True),
+}
+
+
+@pytest.mark.parametrize(("between", "is_wrong"), LATE_BINDS.values(), ids=LATE_BINDS)
+def test_an_expired_node_takes_a_pod_only_by_an_earlier_promise_or_while_it_holds_a_place(between, is_wrong):
+    template, books, found = ev.Template(expire_after=1000), Books(), []
+    start = ev.Upkeep(template), ev.Bought("old", 0, 1.0, template, ()), ev.NodeSet("old", 4)
+    start += ev.Submitted("job"), ev.Created("late", "job", "job", 1)
+    removals = Removals(books)
+
+    for books.now, event in (*((0, one) for one in start), *between, (1800, ev.Bound("late", "old"))):
+        found += (*removals.overdue(), *removals.see(event))
+        books.add(event)
+
+    assert found == [("retire", "late is bound to old, which is closed or should be")] * is_wrong
 
 
 def test_no_nodes_are_planned_again_and_again_for_a_pod_that_awaits_a_forced_deletion():

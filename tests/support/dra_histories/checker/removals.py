@@ -59,14 +59,22 @@ class Removals:
                 yield "retire", f"{node} is still there, though nothing has kept it since {since:.0f}s"
 
     def _bound(self, pod: Member, node: str) -> Faults:
-        """A gang that runs may get a lost member back, since all of it would stop otherwise."""
+        """A gang that runs may get a lost member back, since all of it would stop otherwise.
+
+        A pod that was promised the node in time is no new one: its victims would have gone in vain.
+        """
         books, gang, since = self._books, pod.gang, self._open_at.get(node, inf)
         is_repair = sum(gang.floor.values()) > 1 and any(one.bound_at < books.now for one in gang.members)
-        if books.nodes[node].is_closed or (books.now > since + NOTICE_SECONDS and not is_repair):
+        promised_at, promised = pod.nomination
+        chosen_at = promised_at if pod.is_nominated and promised == node else books.now
+        if books.nodes[node].is_closed or (chosen_at > since + NOTICE_SECONDS and not is_repair):
             yield "retire", f"{pod.made.pod} is bound to {node}, which is closed or should be"
 
     def _open_until(self, node: str) -> float:
         """Return until when, up to now, it might take new pods. Drifted nodes with jobs close in turns."""
+        if any(one.node == node and one.queue for one in self._books.held.places):
+            # It opens for the place of a lost member, and a taint cannot tell that pod from others.
+            return self._books.now
         is_next = any(map(_has_work, self._pods_on(node))) and not self._others_go(node)
         if_drifted = max(self._drifted_at(node), self._last_frozen()) if is_next else inf
         return min(self._expires_at(node), if_drifted, self._books.now)
