@@ -92,3 +92,15 @@ def test_a_planted_fault_is_found_and_told_without_what_has_no_part_in_it():
 def test_a_long_or_private_message_fails_a_history(text):
     with pytest.raises(AssertionError):
         check_text(text, LONGEST)
+
+
+@pytest.mark.parametrize("stop", [100, 101])
+def test_a_quota_that_is_omitted_while_no_pod_waits_outlasts_a_restart(stop):
+    wishes = Wish("train", "Pod", "a", gpus=2), Wish("next", "Pod", "b", gpus=2)
+    steps = Step(0, "submit", "train"), Step(100, "omit", "a"), Step(stop, "restart"), Step(200, "submit", "next")
+    queues = ev.QueueSet("a", 2), ev.QueueSet("b", 2)
+
+    events = [one for _, one in play(Plan(NODES[1:], queues, wishes, steps, rest_seconds=500))]
+
+    assert ev.Acted("omit", "a") in events
+    assert [one for one in events if isinstance(one, ev.Evicted)] == []

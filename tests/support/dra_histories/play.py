@@ -222,6 +222,9 @@ class Outside:
             world.save(queue_edits.with_omission(queue, step.number))
         else:
             self._set_queue(queue_edits.patched(queue, step, self._definitions[queue.name]))
+        if not world.down_until:
+            # A patch may wake no pod. The old spec would then be stored only with a later decision, or never.
+            world.stage.end_turn()
 
     def _set_queue(self, queue: ev.QueueSet) -> None:
         self._queues[queue.name] = queue

@@ -208,6 +208,10 @@ class Stage(SimulatedCluster):
                         check_text(one.message)
                     self.api.put(replace(group, status=status))
 
+    def end_turn(self) -> None:
+        """Store the holds, as the operator does after each turn, even one with nothing to decide."""
+        self._store_holds()
+
     def _carry_out(self, decisions) -> bool:
         self._sampler.decided(check_decisions(self.cluster, decisions) if HAS_WORDING else decisions)
         is_new = super()._carry_out(decisions)
