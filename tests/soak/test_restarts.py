@@ -57,6 +57,27 @@ def test_a_new_leader_that_has_not_seen_the_last_bind_does_not_give_its_device_a
     SmallSite(gpus=1, DRA_ROLES="scheduler,binder").run(story)
 
 
+def test_a_standby_keeps_the_device_of_a_cool_down_that_the_leader_stored_before_it_saw_the_claim_go() -> None:
+    async def story(site: SmallSite) -> None:
+        first, second = site.replicas
+        await running_pod(site)
+        first.hold_back("resourceclaims", 50)
+        second.hold_back("holdsets", 1)
+        delete_by_force(site)
+        await asyncio.sleep(2)
+        [stored] = site.server.objects("holdsets").values()
+        assert [one.get("allocations") for one in stored["spec"]["holds"]] == [None]
+        first.kill()
+        site.add_pod("q")
+        await asyncio.sleep(55)
+        assert "scheduler" in second.leads
+        assert not site.bound()
+        await asyncio.sleep(10)
+        assert site.bound() == {"q"}
+
+    SmallSite(gpus=1, DRA_ROLES="scheduler,binder", DRA_COOLDOWN_SECONDS="60").run(story)
+
+
 @pytest.mark.parametrize("watch_lag", [0, 40])
 def test_a_new_leader_that_never_saw_a_forced_deletion_keeps_the_device_in_cool_down(watch_lag: float) -> None:
     async def story(site: SmallSite) -> None:

@@ -50,8 +50,20 @@ class StoredHolds:
             return ClusterEvent.NOTHING
         gone = (self._book.get(name) for name in before if name not in after)
         self._book.end(*(one for one in gone if one is not None and one.node == node))
-        self._book.put(*(one for name, one in after.items() if before.get(name) != one))
+        self._book.put(*(self._with_seen_devices(one) for name, one in after.items() if before.get(name) != one))
         return self._book.take_freed()
+
+    def _with_seen_devices(self, stored: Hold) -> Hold:
+        """Return the hold with the devices that a standby has seen its force-deleted pod give up.
+
+        The leader may have stored the cool-down before it saw the claims change, and that may be its last write.
+        """
+        own = self._book.get(stored.key) if stored.kind == COOLDOWN and not stored.abandoned_bind else None
+        if own is None:
+            return stored
+        # By value, since the shares of an ended allocation get another holder.
+        more = {holder: one for holder, one in own.allocations.items() if one not in stored.allocations.values()}
+        return replace(stored, allocations=more | stored.allocations) if more else stored
 
     def set_writing(self, *, is_writing: bool) -> None:
         """Let the objects follow the book from now on, or the book the objects."""
