@@ -98,6 +98,28 @@ def test_the_rest_of_a_gang_keeps_its_nodes_while_the_place_of_a_member_is_held(
     play(story)
 
 
+def test_a_pod_that_leaves_its_gang_without_a_change_of_its_own_keeps_its_node_no_longer() -> None:
+    async def story(site: SmallSite) -> None:
+        site.server.call("PATCH", "/api/v1/nodes/node", {"spec": {"providerID": "cloud://1"}}, MERGE_PATCH)
+        site.put_node("other", 2, {})
+        meta = {"namespace": "default", "annotations": {"kai.scheduler/batch-min-member": "2"}}
+        site.server.put(manifest("batch/v1", "Job", "gang", meta, spec={"parallelism": 2, "completions": 2}))
+        uid = site.server.objects("jobs")["default", "gang"]["metadata"]["uid"]
+        owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "gang", "uid": uid, "controller": True}
+        for name, gpus in (("stays", 4), ("leaves", 2)):
+            site.put_pod(name, gpus, 0, {"ownerReferences": [owner]}, {})
+        await sleep(5)
+        site.remove_pod("leaves")
+        await sleep(5)
+        assert annotations(site) == MARKED
+        patch = {"metadata": {"annotations": None}}
+        site.server.call("PATCH", "/apis/batch/v1/namespaces/default/jobs/gang", patch, MERGE_PATCH)
+        await sleep(15)
+        assert (site.bound(), annotations(site)) == ({"stays"}, {})
+
+    play(story)
+
+
 def test_marks_end_when_their_settings_are_turned_off() -> None:
     async def story(site: SmallSite) -> None:
         annotate(site, MARKED | {PROTECTED: "true"})

@@ -20,8 +20,8 @@ class HeldNodeSampler:
         self._cluster, self._deliver = cluster, deliver
         self._touched_holds, self._touched_pods = {one.key for one in cluster.holds}, set[ObjectKey]()
         self._holds: dict[ObjectKey, Hold] = {}
-        self._members: dict[ObjectKey, str] = {}
-        """The nodes of the pods of gangs for which room is held."""
+        self._members: dict[ObjectKey, tuple[JobKey, str]] = {}
+        """The pods of gangs for which room is held, each with its gang and node."""
         self._holds_by_job: dict[JobKey, int] = {}
         self._causes_by_node: dict[str, int] = {}
         self._was_held: dict[str, bool] = {}
@@ -35,13 +35,17 @@ class HeldNodeSampler:
         if not (self._touched_holds or self._touched_pods or self._touched_jobs):
             return
         self._read_holds()
-        jobs = self._cluster.jobs
-        for job in map(jobs.get, sorted(self._touched_jobs)):
-            self._touched_pods.update(self._members if job is None else (pod.key for pod in jobs.members(job)))
+        jobs, touched = self._cluster.jobs, self._touched_jobs
+        if touched:
+            # Former members too: a pod leaves its gang without a change of its own when its owner changes or goes.
+            self._touched_pods.update(key for key, (gang, _) in self._members.items() if gang in touched)
+        for job in filter(None, map(jobs.get, sorted(touched))):
+            self._touched_pods.update(pod.key for pod in jobs.members(job))
         for key in sorted(self._touched_pods):
-            node = self._node_of_member(key)
-            self._count(exchange(self._members, key, node), -1)
-            self._count(node, 1)
+            member = self._gang_and_node(key)
+            for one, step in ((exchange(self._members, key, member), -1), (member, 1)):
+                if one is not None:
+                    self._count(one[1], step)
         if changes := {node: not was for node, was in self._was_held.items() if was != (node in self._causes_by_node)}:
             self._deliver(changes)
         for done in (self._touched_holds, self._touched_jobs, self._touched_pods, self._was_held):
@@ -59,18 +63,17 @@ class HeldNodeSampler:
                     if had_any != (job in self._holds_by_job):
                         self._touched_jobs.add(job)
 
-    def _node_of_member(self, key: ObjectKey) -> str | None:
+    def _gang_and_node(self, key: ObjectKey) -> tuple[JobKey, str] | None:
         cluster, pod = self._cluster, self._cluster.pod(key)
         if pod is None or pod.is_finished or (job := cluster.jobs.group_of(pod)) is None:
             return None
         state = cluster.nodes.get(pod.spec.node_name) if job.is_gang and job.key in self._holds_by_job else None
         # A gang may have hundreds of nodes, and autoscalers know only those of a cloud.
-        return state.node.name if state is not None and state.node.spec.provider_id else None
+        return (job.key, state.node.name) if state is not None and state.node.spec.provider_id else None
 
-    def _count(self, node: str | None, step: int) -> None:
-        if node is not None:
-            self._was_held.setdefault(node, node in self._causes_by_node)
-            add_count(self._causes_by_node, node, step)
+    def _count(self, node: str, step: int) -> None:
+        self._was_held.setdefault(node, node in self._causes_by_node)
+        add_count(self._causes_by_node, node, step)
 
     def _touch_hold(self, before: Hold | None, now: Hold | None) -> None:
         self._touched_holds.update(one.key for one in (before, now) if one is not None)
