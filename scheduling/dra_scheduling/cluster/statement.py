@@ -203,6 +203,10 @@ class Statement:
 
     def requeue(self, pod: Pod) -> Pod:
         """Let a pod that is gone wait again under its own UID, so that its queue is asked as for its replacement."""
+        # The request by which it was bound would give it its place again.
+        for request in self._placements.living(pod):
+            self._journal.note(partial(self._placements.apply_bind_request, request))
+            self._placements.remove_bind_request(request.key)
         waiting = as_unplaced(pod)
         self._put_pod(waiting, None)
         return waiting

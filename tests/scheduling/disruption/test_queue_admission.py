@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from dra_cases.fleet import NOW, Fleet
 from dra_cases.fleet_steps import Api
-from dra_scheduling.cluster.restarts import lost_pods
+from dra_scheduling.cluster.restarts import lost_pods, queue_refusals
 from dra_scheduling.disruption import (
     AbandonDecision,
     DisruptionView,
@@ -123,14 +123,29 @@ def test_the_pods_of_an_earlier_decision_come_first():
     assert len(stuck(fleet, "a")) == 1
 
 
+def bound_by_request(fleet, name):
+    pod = fleet.cluster.pod(ObjectKey("default", name))
+    spec = {"podName": name, "podUID": pod.metadata.uid, "selectedNode": pod.spec.node_name}
+    kind = {"apiVersion": "scheduling.run.ai/v1alpha2", "kind": "BindRequest"}
+    fleet.show(
+        kind | {"metadata": {"name": name, "namespace": "default"}, "spec": spec, "status": {"phase": "Succeeded"}}
+    )
+
+
+@pytest.mark.parametrize("has_request", [False, True])
 @pytest.mark.parametrize(("priority", "is_lost"), [(0, True), (-1, False)])
-def test_a_waiting_pod_that_is_ahead_in_line_would_take_the_quota(priority, is_lost):
+def test_a_waiting_pod_that_is_ahead_in_line_would_take_the_quota(priority, is_lost, has_request):
     fleet = three_pods(queue("team", 3))
+    if has_request:
+        bound_by_request(fleet, "of-a")
     add_pod(fleet, "waiting", owner="StatefulSet")
     pod = fleet.cluster.pod(ObjectKey("default", "waiting"))
     fleet.cluster.apply(replace(pod, spec=replace(pod.spec, priority=priority)))
+    running = fleet.cluster.pod(ObjectKey("default", "of-a"))
 
     assert bool(stuck(fleet, "a")) == is_lost
+    assert bool(queue_refusals(fleet.cluster, [running], waiting=fleet.cluster.pending())) == is_lost
+    assert len(fleet.cluster.placements.living(running)) == has_request
 
 
 @pytest.mark.parametrize(("limit", "is_lost"), [(2, False), (1, True)])

@@ -26,7 +26,7 @@ CHORE_FAULTS = {
             "dra_scheduling.cycle.holds.queue_edits.QueueEdits._keep": lambda *_: None,
             "dra_scheduling.queues.queue_tree.QueueTree.doubted": {},
         },
-        FIRST_WEEK + 22,
+        FIRST_WEEK + 236,
     ),
     "queue-not-asked": Plant(
         "nodes are drained without asking whether queues admit the replacements",
