@@ -149,10 +149,10 @@ dra-podgroups:
     - [watch, jobset.x-k8s.io, jobsets]
     - [create, scheduling.run.ai, podgroups]
     - [patch, scheduling.run.ai, podgroups]
+    - [delete, scheduling.run.ai, podgroups]
   cannot:
     - [patch, "", pods]
     - [patch, batch, jobs]
-    - [delete, scheduling.run.ai, podgroups]
     - [create, scheduling.run.ai, bindrequests]
     - [create, "", pods/eviction]
     - [watch, "", nodes]
