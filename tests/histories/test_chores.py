@@ -6,6 +6,7 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books
 from dra_histories.checker.removals import Removals
 from dra_histories.chores.planted import CHORE_FAULTS
+from dra_histories.chores.week_plans import FIRST_WEEK
 from dra_histories.failures import judged
 from dra_histories.mixed_plans import plan_of
 from dra_histories.plans import Plan, Step, Wish
@@ -33,6 +34,10 @@ def test_the_invariants_hold_in_the_weeks_that_show_the_planted_faults():
     assert {one.verb for one in events if isinstance(one, ev.Acted)} >= CHORES
     assert {one.reason for one in events if isinstance(one, ev.Removes)} >= {ev.UNDERUTILIZED, ev.DRIFTED, ev.EXPIRED}
     assert {one.reason for one in events if isinstance(one, ev.Evicted)} >= {ev.MISSING_NODES, ev.NODE_DRAINED}
+
+
+def test_an_expired_node_goes_if_its_replica_can_come_back_as_a_borrower():
+    assert judged(plan_of(FIRST_WEEK + 296))[1] == []
 
 
 @pytest.mark.parametrize("name", CHORE_FAULTS)

@@ -168,6 +168,7 @@ class QueueLimits:
         self._charges, self._sources, self._journal = charges, charges.sources, journal
         self._reserved, self._kept_quotas, self.is_waived = reserved, kept_quotas, False
         self._not_borrowing: str | None = None
+        self._borrowing = frozenset[ObjectKey]()
         self.can_be_launched: Callable[[Pod, Amounts, Amounts, DeviceMeasure], bool] | None = None
         """Whether NodePools can still add some amounts, in nodes that suit a pod which takes the first ones."""
         self._planned_sums, self._rollouts = QueueSums(), RolloutQuota(charges)
@@ -376,8 +377,19 @@ class QueueLimits:
     def _payer(self, entry: PodEntry, pod: Pod) -> Payer:
         """Return who is held against the ceilings. A rollout's new pod needs the quota that the old ones will leave."""
         payer = entry.own.payer
-        is_surge = payer.stage is Stage.PENDING and self._charges.protection.is_surge(pod)
-        return replace(payer, is_preemptible=False) if is_surge else payer
+        if payer.stage is Stage.PENDING and self._charges.protection.is_surge(pod):
+            return replace(payer, is_preemptible=False)
+        return replace(payer, is_preemptible=True) if self._borrowing and pod.key in self._borrowing else payer
+
+    @contextmanager
+    def as_replacements(self, pods: Iterable[Pod]) -> Iterator[None]:
+        """Let these replicas borrow within the block, as new ones may. Only the placed pods had the quota."""
+        protection, jobs, before = self._charges.protection, self._sources.jobs, self._borrowing
+        self._borrowing = frozenset(pod.key for pod in pods if protection.may_borrow(pod, jobs.job_of(pod)))
+        try:
+            yield
+        finally:
+            self._borrowing = before
 
     def _seen_by(self, pod: Pod, ceiling: Ceiling) -> Ceiling:
         if ceiling.reason == OVER_QUOTA and self._sources.jobs.rollouts.mixed:

@@ -62,7 +62,7 @@ def queue_refusals(
     if not (asking := [pod for pod in ours if pod.key not in found and is_bounded_by_queue(cluster, pod)]):
         return found
     ahead, limits = _ahead_of(cluster, asking, waiting), cluster.limits
-    with cluster.statement() as statement, cluster.clock.starting_at(is_move=True):
+    with cluster.statement() as statement, cluster.clock.starting_at(is_move=True), limits.as_replacements(asking):
         for pod in (*gone, *ours):
             if (known := cluster.pod(pod.key)) is not None and known.metadata.uid == pod.metadata.uid:
                 statement.evict(pod, EvictedAs.GONE)
