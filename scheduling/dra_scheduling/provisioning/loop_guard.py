@@ -19,7 +19,7 @@ from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.replacements import is_to_go
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
+from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.nodeclaims.lifecycle import gate_begins
 from dra_scheduling.provisioning.gangs.waiting import gang_of
 from dra_scheduling.provisioning.hosts.evaluation import evaluate_host
@@ -129,11 +129,19 @@ def tainted_nodes(cluster: Cluster, pod: Pod, gate_seconds: float) -> Iterator[T
         node = state.node
         if node.is_being_set_up or node.metadata.is_deleting or node.spec.unschedulable or is_to_go(claim):
             continue
-        foreign = (one for one in untolerated(node.spec.taints, pod) if one not in claim.spec.taints)
-        taint = next(foreign, None)
-        if taint is not None:
+        if (taint := _foreign_taint(claim, node, pod)) is not None:
             until = gate_begins(claim, node) + gate_seconds
             yield TaintedNode(claim=claim, state=state, taint=taint, until=until)
+
+
+def has_stayed_closed(claim: NodeClaim, node: Node, pod: Pod, *, now: float, gate_seconds: float) -> bool:
+    """Whether such a taint or a cordon keeps the pod off its node beyond the deadline, so that it gets another one."""
+    is_closed = node.spec.unschedulable or _foreign_taint(claim, node, pod) is not None
+    return is_closed and now >= gate_begins(claim, node) + gate_seconds
+
+
+def _foreign_taint(claim: NodeClaim, node: Node, pod: Pod) -> Taint | None:
+    return next((one for one in untolerated(node.spec.taints, pod) if one not in claim.spec.taints), None)
 
 
 def awaits_tainted_node(

@@ -7,6 +7,7 @@ from dra_cases.fleet import NOW, Fleet
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster.failed_nodes import note_refused_binding
 from dra_scheduling.disruption import DisruptionView, WhatIfOptions, next_decision
+from dra_scheduling.inventory.nominations import NOMINATED_PODS
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import PodCondition
 
@@ -14,9 +15,9 @@ ONE_AT_A_TIME = {"budgets": [{"nodes": "1"}]}
 FAILED_AT = seconds_of(NOW) - 7200
 
 
-def going(fleet: Fleet) -> list[str]:
+def going(fleet: Fleet, gate_seconds: float = 900) -> list[str]:
     fleet.cluster.clock.now = seconds_of(NOW)
-    decision = next_decision(DisruptionView(fleet.cluster), WhatIfOptions(now=NOW))
+    decision = next_decision(DisruptionView(fleet.cluster, gate_seconds=gate_seconds), WhatIfOptions(now=NOW))
     return sorted(claim.status.node_name for claim in decision.claims) if decision else []
 
 
@@ -51,8 +52,8 @@ def test_dead_nodes_go_in_turns() -> None:
 
 @pytest.mark.parametrize(
     ("disruption", "has_pod"),
-    [({"budgets": [{"nodes": "0"}]}, False), ({"consolidateAfter": "Never"}, False), (ONE_AT_A_TIME, True)],
-    ids=["shut budget", "never consolidated", "a pod that tolerates it"],
+    [({"budgets": [{"nodes": "0"}]}, False), (ONE_AT_A_TIME, True)],
+    ids=["shut budget", "a pod that tolerates it"],
 )
 def test_a_dead_node_stays_for_what_keeps_any_other(disruption: dict, *, has_pod: bool) -> None:
     fleet = Fleet(disruption=disruption)
@@ -61,6 +62,49 @@ def test_a_dead_node_stays_for_what_keeps_any_other(disruption: dict, *, has_pod
         fleet.pod("one", "a")
 
     assert going(fleet) == []
+
+
+def cordon(fleet: Fleet, name: str) -> None:
+    node = fleet.cluster.nodes[name].node
+    fleet.cluster.apply(replace(node, spec=replace(node.spec, unschedulable=True)))
+
+
+@pytest.mark.parametrize(("after", "gone"), [("Never", ["a"]), ("48h", ["a"]), ("1m", ["a", "b"])])
+def test_a_dead_node_waits_for_its_pools_time_only_if_it_is_cordoned(after: str, gone: list[str]) -> None:
+    fleet = Fleet(disruption={"consolidateAfter": after})
+    add_dead_node(fleet, "a")
+    add_dead_node(fleet, "b")
+    cordon(fleet, "b")
+
+    assert going(fleet) == gone
+
+
+def new_node(after: str, age: float, *taints: dict) -> Fleet:
+    """Return a fleet whose only node was made for a pod that still waits."""
+    fleet = Fleet(disruption={"consolidateAfter": after})
+    born = time_of(seconds_of(NOW) - age)
+    fleet.node("a", born=born, taints=list(taints), notes={NOMINATED_PODS: '["default/one/uid-one"]'})
+    fleet.pod("one", gpus=1)
+    return fleet
+
+
+@pytest.mark.parametrize("after", ["1m", "Never"])
+@pytest.mark.parametrize(("age", "gate", "gone"), [(899, 900, []), (900, 900, ["a"]), (900, 1800, []), (300, 0, [])])
+def test_a_new_node_goes_once_its_pod_has_waited_in_vain_for_the_end_of_a_taint(
+    after: str, age: int, gate: int, gone: list[str]
+) -> None:
+    fleet = new_node(after, age, {"key": "example.com/broken", "effect": "NoSchedule"})
+
+    assert going(fleet, gate) == gone
+
+
+@pytest.mark.parametrize(("after", "age", "gone"), [("1m", 899, []), ("1m", 900, ["a"]), ("Never", 900, [])])
+def test_a_new_node_that_stays_cordoned_is_not_kept_for_its_pod(after: str, age: int, gone: list[str]) -> None:
+    fleet = new_node(after, age)
+    assert going(fleet) == []
+
+    cordon(fleet, "a")
+    assert going(fleet) == gone
 
 
 def two_half_full_nodes() -> Fleet:

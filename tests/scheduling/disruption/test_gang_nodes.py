@@ -63,9 +63,13 @@ def test_a_gang_without_its_other_nodes_keeps_an_empty_one_for_a_while(backoff_e
     assert isinstance(found, kind)
 
 
-@pytest.mark.parametrize(("age", "kind"), [(1079, Ineligible), (1080, Candidate)])
+@pytest.mark.parametrize(
+    ("age", "gate", "kind"), [(1079, 900, Ineligible), (1080, 900, Candidate), (1979, 1800, Ineligible)]
+)
 @pytest.mark.parametrize("by", ["driver", "plugin"])
-def test_a_gang_keeps_its_nodes_while_one_may_still_get_the_rest_of_its_devices(by: str, age: int, kind: type) -> None:
+def test_a_gang_keeps_its_nodes_while_one_may_still_get_the_rest_of_its_devices(
+    by: str, age: int, gate: int, kind: type
+) -> None:
     fleet = Fleet()
     fleet.show(pod_group("g", {"min": 2}))
     for name, member in (("a", "one"), ("b", "two")):
@@ -83,7 +87,7 @@ def test_a_gang_keeps_its_nodes_while_one_may_still_get_the_rest_of_its_devices(
         fleet.cluster.apply(replace(node, status=replace(node.status, allocatable=offered)))
         fleet.cluster.apply(replace(claim, spec=replace(claim.spec, resources=asked)))
 
-    found = survey(DisruptionView(fleet.cluster), seconds_of(BORN) + age, NodeActivity())
+    found = survey(DisruptionView(fleet.cluster, gate_seconds=gate), seconds_of(BORN) + age, NodeActivity())
 
     assert [type(one) for one in found] == [kind, kind]
 

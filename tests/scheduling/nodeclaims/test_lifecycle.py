@@ -675,6 +675,42 @@ def test_an_empty_node_with_too_few_devices_for_its_pod_is_given_up() -> None:
     assert next_step(replace(at, pods=lambda: (pod_of("ReplicaSet"),))) == Wait()
 
 
+def with_device_taint(effect: str, added: str = "") -> NodeClaimSituation:
+    """An empty node whose pod waits, and whose driver has tainted the promised devices."""
+    tainted = replace(PLAIN, taints=(Taint(key="example.com/xid", effect=effect, time_added=added),))
+    of = registered(condition("Initialized"), condition("DevicesAsPromised"))
+    at = situation(of, machine(labels=OPEN), slices=published("gpu-0", "gpu-1", like=tainted), kind=TYPE)
+    return replace(at, is_needed=lambda: True)
+
+
+def test_an_empty_node_whose_driver_has_tainted_its_devices_is_given_up() -> None:
+    at = with_device_taint("NoSchedule")
+    assert next_step(at) == Wait(until="2026-01-01T00:16:00Z")
+    at = replace(at, now="2026-01-01T00:16:00Z")
+
+    assert next_step(at).failure is Failure.DEVICES
+    (notice,) = next_step(replace(at, instance_type=None)).notices
+    assert notice.reason == "DevicesMissingTimeout"
+    assert "gpu-0 of node n1 has taint example.com/xid:NoSchedule" in notice.message
+    assert next_step(replace(at, is_needed=bool)) == Wait()
+    assert next_step(replace(at, pods=lambda: (pod_of("ReplicaSet"),))) == Wait()
+
+
+def test_a_later_taint_of_a_device_has_its_own_time() -> None:
+    at = replace(with_device_taint("NoExecute", LATE), now=LATE)
+
+    assert next_step(at) == Wait(until="2026-01-01T01:15:00Z")
+
+
+def test_a_taint_of_a_device_without_an_effect_or_of_its_type_is_no_fault() -> None:
+    (group,) = TYPE.spec.devices.groups
+    group = replace(group, taints=(Taint(key="example.com/xid", effect="NoSchedule"),))
+    kind = replace(TYPE, spec=replace(TYPE.spec, devices=replace(TYPE.spec.devices, groups=(group,))))
+
+    assert next_step(replace(with_device_taint("None"), now=LATE)) == Wait()
+    assert next_step(replace(with_device_taint("NoSchedule"), now=LATE, expanded=expand(kind))) == Wait()
+
+
 def test_a_device_plugin_that_offers_all_ends_a_row_of_failures() -> None:
     of = registered(condition("Initialized"), drivers="", spec=ASKS_PLUGIN)
     kind = replace(TYPE, status=replace(TYPE.status, device_failures=1, retry_after="2026-01-01T00:05:30Z"))

@@ -91,10 +91,11 @@ class Disruptor(LoopPart):
         deadlines: SearchDeadlines,
         reporter: CycleReporter,
         state: DisruptState | None = None,
+        gate_seconds: float = 0.0,
     ) -> None:
         known = DisruptState() if state is None else state
         self._cluster = cluster
-        self._interval = interval
+        self._interval, self._gate_seconds = interval, gate_seconds
         self._deadlines = deadlines
         self._reporter = reporter
         self._decides_at, self._carries_at = known.decides_at, known.carries_at
@@ -201,7 +202,7 @@ class Disruptor(LoopPart):
         if not (is_deciding or is_carrying or now >= self._carries_at):
             return ()
         self._carries_at = now + (CARRY_SECONDS if is_carrying else self._interval)
-        view = DisruptionView(self._cluster, awaited, self._cache, time_of(now // 1))
+        view = DisruptionView(self._cluster, awaited, self._cache, time_of(now // 1), self._gate_seconds)
         self._successors.look(view, now)
         # No deadline here: what was decided is not to be given up because a search took long.
         steps = disruption.next_steps(view, WhatIfOptions(now=time_of(now // 1)))
