@@ -8,13 +8,14 @@ A failure counts while its pod waits, and for `REMEMBERED_SECONDS` after it. A r
 which is in its BindRequest.
 """
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right, insort
 from collections.abc import Callable, Iterable, Iterator
-from itertools import chain
-from operator import itemgetter
+from itertools import chain, takewhile
+from operator import attrgetter, itemgetter
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import exchange, grouped_by, remove_member
 from dra_scheduling.basics.times import doubling_pause
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bind_faults import BindFault
@@ -33,6 +34,7 @@ SHORTEST_CLOSURE, LONGEST_CLOSURE = 30.0, WaitKind.FAILING_NODES.seconds
 """Nodes are closed for as long as the failures have lasted. That takes the place of the pod's back-off."""
 FIRST_PURCHASE_PAUSE, LONGEST_PURCHASE_PAUSE = 600.0, 3_600.0
 """A job that fails on several nodes may be the cause itself. The pause doubles with each NodePool's node among them."""
+_AGE = attrgetter("last", "uid")
 
 
 class FailedBind(Value, frozen=True, kw_only=True):
@@ -71,14 +73,19 @@ class FailedBind(Value, frozen=True, kw_only=True):
 
 
 class FailedBinds(ClockReader):
-    """The failed binds. `is_waiting` says whether the pod of a name and UID still waits for a node."""
+    """The failed binds. `is_waiting` says whether the pod of a name and UID still waits for a node.
+
+    A webhook that is down fails the binds of all pods, so a change costs only as much as its job has failures.
+    """
 
     def __init__(self, clock: ClusterClock, is_waiting: Callable[[ObjectKey, str], bool]) -> None:
         super().__init__(clock)
         self._is_waiting = is_waiting
         self._by_job: dict[str, list[FailedBind]] = {}
-        self._latest: dict[str, dict[str, list[FailedBind]]] | None = None
-        self._ends: list[tuple[float, FailedBind]] | None = None
+        self._on_nodes: dict[str, dict[str, list[FailedBind]]] = {}
+        """By job or controller and by node, oldest first."""
+        self._ends: list[tuple[float, str]] = []
+        """When a closure or a pause ends, with its job; in order."""
 
     def __bool__(self) -> bool:
         return bool(self._by_job)
@@ -122,10 +129,10 @@ class FailedBinds(ClockReader):
 
     def keep_only(self, failures: Iterable[FailedBind]) -> None:
         """Know these failures and no others."""
-        kept = list(failures)
-        self._by_job, self._latest, self._ends = {}, None, None
-        for one in kept:
-            self._by_job.setdefault(one.job, []).append(one)
+        kept = grouped_by(failures, attrgetter("job"))
+        self._by_job, self._on_nodes, self._ends = {}, {}, []
+        for job, some in kept.items():
+            self._set(job, some)
 
     def of_job(self, job: str) -> list[FailedBind]:
         """Return the job's failures, oldest first."""
@@ -133,12 +140,7 @@ class FailedBinds(ClockReader):
 
     def latest(self, job_or_controller: str) -> list[FailedBind]:
         """Return its last failure on each node that still exists."""
-        if self._latest is None:
-            self._latest = {}
-            for one in sorted(chain.from_iterable(self._by_job.values()), key=lambda one: (one.last, one.uid)):
-                for name in () if one.is_gone else filter(None, (one.job, one.controller)):
-                    self._latest.setdefault(name, {}).setdefault(one.node, []).append(one)
-        by_node = self._latest.get(job_or_controller, {}).values()
+        by_node = self._on_nodes.get(job_or_controller, {}).values()
         return list(filter(None, (next(filter(self._counts, reversed(some)), None) for some in by_node)))
 
     def is_closed(self, failed: FailedBind) -> bool:
@@ -152,20 +154,41 @@ class FailedBinds(ClockReader):
 
     def next_end(self) -> float | None:
         """Return when the next node opens, or the next pause ends."""
-        if self._ends is None:
-            known = chain.from_iterable(self._by_job.values())
-            ends = ((end, one) for one in known for end in (one.closed_until, one.buys_from) if end)
-            self._ends = sorted(ends, key=itemgetter(0))
-        later = self._ends[bisect_right(self._ends, self.now, key=itemgetter(0)) :]
-        return next((end for end, one in later if self._counts(one)), None)
+        return next((end for end, job in self._later_ends() if end in _ends_of(self.of_job(job))), None)
+
+    def opening_by(self, time: float) -> Iterator[FailedBind]:
+        """Yield the failures whose node is closed now, and would be open at that time."""
+        jobs = dict.fromkeys(job for _, job in takewhile(lambda one: one[0] <= time, self._later_ends()))
+        return (one for job in jobs for one in self.of_job(job) if self.is_closed(one) and one.closed_until <= time)
+
+    def _later_ends(self) -> list[tuple[float, str]]:
+        return self._ends[bisect_right(self._ends, self.now, key=itemgetter(0)) :]
 
     def _counts(self, failed: FailedBind) -> bool:
         return failed.last + REMEMBERED_SECONDS > self.now or self._is_waiting(failed.pod, failed.uid)
 
     def _set(self, job: str, failures: list[FailedBind]) -> None:
-        self._by_job[job], self._latest, self._ends = failures, None, None
-        if not failures:
-            del self._by_job[job]
+        before = exchange(self._by_job, job, failures or None) or []
+        old, new = set(before), set(failures)
+        for name, one in _by_names(old - new):
+            (some := self._on_nodes[name][one.node]).remove(one)
+            if not some:
+                remove_member(self._on_nodes, name, one.node)
+        for name, one in _by_names(one for one in failures if one not in old):
+            insort(self._on_nodes.setdefault(name, {}).setdefault(one.node, []), one, key=_AGE)
+        for end in _ends_of(before):
+            del self._ends[bisect_left(self._ends, (end, job))]
+        for end in _ends_of(failures):
+            insort(self._ends, (end, job))
+
+
+def _by_names(failures: Iterable[FailedBind]) -> Iterator[tuple[str, FailedBind]]:
+    """Yield those whose node still exists, with their job and again with their controller."""
+    return ((name, one) for one in failures if not one.is_gone for name in (one.job, one.controller) if name)
+
+
+def _ends_of(failures: Iterable[FailedBind]) -> set[float]:
+    return {end for one in failures for end in (one.closed_until, one.buys_from) if end}
 
 
 def _end_of_pause(failures: list[FailedBind]) -> float:

@@ -61,7 +61,7 @@ class FailureExpiry(LoopPart):
     def _keep_closed(self, now: float) -> None:
         """Keep the nodes closed to a job that has room coming elsewhere, which it would give up for another failure."""
         binds = self._failures.binds
-        ending = {one.job: one for one in binds if binds.is_closed(one) and one.closed_until <= now}
+        ending = {one.job: one for one in binds.opening_by(now)}
         for job, failed in ending.items():
             if self._awaits_other_room(failed, now):
                 binds.keep_closed(job, now + PATIENCE_SECONDS)
