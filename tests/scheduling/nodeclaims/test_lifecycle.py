@@ -675,6 +675,18 @@ def test_an_empty_node_with_too_few_devices_for_its_pod_is_given_up() -> None:
     assert next_step(replace(at, pods=lambda: (pod_of("ReplicaSet"),))) == Wait()
 
 
+def test_a_device_that_is_lost_while_its_pod_still_waits_is_missing_from_then_on() -> None:
+    of = registered(condition("Initialized"), condition("DevicesAsPromised"))
+    at = situation(of, machine(labels=OPEN), slices=published("gpu-0"), kind=TYPE, now=LATE)
+    assert next_step(at) == Wait()
+
+    at = replace(at, is_needed=lambda: True, instance_type=None)
+    at = replace(at, claim=after_steps(at))
+
+    assert at.claim.condition("DevicesAsPromised").reason == "DevicesMissing"
+    assert next_step(at) == Wait(until="2026-01-01T01:15:00Z")
+
+
 def with_device_taint(effect: str, added: str = "") -> NodeClaimSituation:
     """An empty node whose pod waits, and whose driver has tainted the promised devices."""
     tainted = replace(PLAIN, taints=(Taint(key="example.com/xid", effect=effect, time_added=added),))
