@@ -2,15 +2,31 @@
 
 import pytest
 
-from dra_soak.defects.defect_plans import FIRST_DEFECTS
-from dra_soak.plans import soak_plan
+from dra_histories.plans import Step, Wish
+from dra_soak.cluster_objects import MACHINE_GPUS
+from dra_soak.defects.defect_plans import FIRST_DEFECTS, TWO_STEPS, Defect, DefectPlan
+from dra_soak.plans import SoakPlan, soak_plan
 from dra_soak.planted import PLANTED
 from dra_soak.play import play
 
 NO_GPUS, REFUSING_NODE, REBOOT, DEAD_MACHINE, ROOM_IN_VAIN = (FIRST_DEFECTS + one for one in (333, 478, 426, 50, 43))
 
 
-@pytest.mark.sampled(every=5)
+def machines_in_two_steps() -> SoakPlan:
+    """Return pods that each need a new machine, and come as a doubling pause would end. No seed buys so many."""
+    times = 20, 400, 1100, 2400, 4900, 5100
+    wishes = tuple(Wish(f"pod{index}", "Pod", gpus=MACHINE_GPUS, has_claims=True) for index in range(len(times)))
+    steps = tuple(Step(time, "submit", wish.name) for time, wish in zip(times, wishes, strict=True))
+    defects = DefectPlan(later_machines=Defect(TWO_STEPS, 30))
+    settings = (("DRA_LEASE_SECONDS", "90"),)
+    return SoakPlan(FIRST_DEFECTS, (), (), wishes, steps, machines=len(times), settings=settings, defects=defects)
+
+
+def plan_of(seed: int | None) -> SoakPlan:
+    return machines_in_two_steps() if seed is None else soak_plan(seed)
+
+
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     ("seed", "defect"),
     [
@@ -19,10 +35,11 @@ NO_GPUS, REFUSING_NODE, REBOOT, DEAD_MACHINE, ROOM_IN_VAIN = (FIRST_DEFECTS + on
         (REBOOT, "reboots"),
         (DEAD_MACHINE, "dies"),
         (ROOM_IN_VAIN, "denies Bindings"),
+        (None, TWO_STEPS),
     ],
 )
-def test_the_invariants_hold(seed: int, defect: str) -> None:
-    outcome = play(soak_plan(seed))
+def test_the_invariants_hold(seed: int | None, defect: str) -> None:
+    outcome = play(plan_of(seed))
 
     assert outcome.violation is None
     assert outcome.counts[f"defect: {defect}"]
@@ -37,11 +54,12 @@ def test_the_invariants_hold(seed: int, defect: str) -> None:
         ("same-node", REFUSING_NODE, "blocked", "gang0 has waited"),
         ("false-room", ROOM_IN_VAIN, "blocked", "job2 has waited"),
         ("restored-taint", NO_GPUS, "paid", "is sound, and is given up"),
+        ("kept-failure", None, "blocked", "pod5 has waited"),
     ],
 )
-def test_a_planted_fault_breaks_an_invariant(plant: str, seed: int, invariant: str, text: str) -> None:
+def test_a_planted_fault_breaks_an_invariant(plant: str, seed: int | None, invariant: str, text: str) -> None:
     with PLANTED[plant].patched():
-        violation = play(soak_plan(seed)).violation
+        violation = play(plan_of(seed)).violation
 
     assert violation is not None
     assert (violation.invariant, text in violation.text) == (invariant, True), violation

@@ -401,6 +401,11 @@ PLANTED = {
     "false-room": Plant(
         "a node is drained for the room of one on which binds fail", {f"{_FAILURES}._doubt": _nothing}, FIRST_DEFECTS
     ),
+    "kept-failure": Plant(
+        "a node whose missing devices have come still counts against its type",
+        {"dra_scheduling.nodeclaims.launch_failures.taken_back": _nothing},
+        FIRST_DEFECTS,
+    ),
     "kept-dead": Plant(
         "a dead node uses up the budget that its removal needs",
         {"dra_scheduling.disruption.candidates.Candidate.is_dead": lambda *_: False},
