@@ -38,6 +38,7 @@ class WaitKind(StrEnum):
 
     FAILING_NODES = "FailingNodes"
     FOREIGN_TAINT = "ForeignTaint"
+    CORRECTED_TYPE = "CorrectedType"
     REPUBLISHED_SLICES = "RepublishedSlices"
     TERMINATING_PODS = "TerminatingPods"
     KARPENTERS_TURN = "KarpentersTurn"
@@ -121,10 +122,10 @@ WAITS: dict[WaitKind, WaitRule] = {
     WaitKind.DRA_DRIVER: _setup("a DRA driver to publish its devices", "DRADriverPoolsTimeout"),
     WaitKind.PROMISED_DEVICES: WaitRule(
         _CLAIM,
-        "the rest of the promised devices, while its node is empty and its pod waits",
+        "the rest of the promised devices, or the end of their taints, while its node is empty and its pod waits",
         _GIVEN_UP,
         _GATE_SECONDS,
-        "from the initialization",
+        "from the initialization, or from a later fault of a DRA device",
         _GATE,
         "DevicesMissingTimeout",
     ),
@@ -145,7 +146,8 @@ WAITS: dict[WaitKind, WaitRule] = {
     WaitKind.DEAD_NODE: WaitRule(
         _CLAIM,
         "its initialized node to be ready again, while that is empty",
-        "It is removed as `Empty`, even if nodes that are not ready use up its NodePool's budgets.",
+        "It is removed as `Empty`, even if nodes that are not ready use up its NodePool's budgets. Only a cordoned one "
+        "also waits for `consolidateAfter`.",
         _BOOT_SECONDS,
         "from the last change of `Ready`",
     ),
@@ -211,10 +213,15 @@ WAITS: dict[WaitKind, WaitRule] = {
     WaitKind.FOREIGN_TAINT: WaitRule(
         _POD,
         "the end of a taint that its new node did not get from its NodePool",
-        "Another node is planned.",
+        "Another node is planned, and the first one is removed if it is empty.",
         _GATE_SECONDS,
         _NODE_IS_THERE,
         _GATE,
+    ),
+    WaitKind.CORRECTED_TYPE: WaitRule(
+        _POD,
+        "a correction of an InstanceType, if its empty new node has other labels or attributes than promised",
+        "The next node would be no different. Its condition names the node, which stays.",
     ),
     WaitKind.REPUBLISHED_SLICES: WaitRule(
         _POD,
