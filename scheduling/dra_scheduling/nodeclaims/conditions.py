@@ -23,6 +23,7 @@ CONSOLIDATABLE = "Consolidatable"
 DISRUPTION_REASON = "DisruptionReason"
 
 DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
+DO_NOT_REPAIR = "karpenter.sh/do-not-repair"
 TERMINATION = "karpenter.sh/termination"
 INSTANCE = "dra-scheduler.dev/instance"
 """The provider's finalizer, on NodeClaims that have a machine or are about to."""

@@ -19,7 +19,7 @@ from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster.karpenter_initialization import awaited_resources
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
-from dra_scheduling.inventory.delegation import REQUESTED_RESOURCES, is_delegated, listed_in
+from dra_scheduling.inventory.delegation import REQUESTED_RESOURCES, listed_in
 from dra_scheduling.inventory.nodepool_templates import required
 from dra_scheduling.inventory.replacements import CORDONED
 from dra_scheduling.model.conditions import Condition, with_condition
@@ -28,6 +28,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import INITIALIZED_LABEL, Node
 from dra_scheduling.nodeclaims import launch_failures
 from dra_scheduling.nodeclaims.conditions import (
+    DO_NOT_REPAIR,
     DRIVERS_TAINT,
     GIVEN_UP,
     INITIALIZED,
@@ -40,12 +41,14 @@ from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT, MISSING, R
 from dra_scheduling.nodeclaims.lifecycle import (
     COUNTING_SECONDS,
     NodeClaimSituation,
+    SetupDeadline,
     booted_step,
     complete_step,
     gate_begins,
     incomplete_step,
 )
 from dra_scheduling.nodeclaims.running_jobs import is_occupant
+from dra_scheduling.nodeclaims.setup_history import SetupHistory
 from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, ChangeType, Delete, Notice, Step, Wait
 from dra_scheduling.waits import WaitKind
 
@@ -99,7 +102,7 @@ def delegated_step(at: NodeClaimSituation, allowed: Iterable[InstanceType]) -> S
     step = gate_step(at)
     if not isinstance(step, Wait):
         return step
-    overdue = overdue_step(at)
+    overdue = _overdue_step(at, at.nodes[0])
     return overdue.then(_outcome(at, at.nodes[0])) if isinstance(overdue, Wait) else overdue
 
 
@@ -114,26 +117,49 @@ def karpenter_unmet(at: NodeClaimSituation, node: Node) -> Unmet | None:
     return _missing(at, node) if any(one.key == DRIVERS_TAINT for one in node.spec.taints) else None
 
 
-def overdue_step(at: NodeClaimSituation) -> Step:
-    """Return what the deadline means for a registered NodeClaim of Karpenter with its node."""
+def stuck_step(at: NodeClaimSituation, history: SetupHistory) -> Step:
+    """Return what the deadline means for a registered NodeClaim that Karpenter planned, and note it in the history."""
     claim, node = at.claim, at.nodes[0]
-    meta, unmet, is_ours = node.metadata, karpenter_unmet(at, node), is_delegated(claim)
-    mark = meta.annotations.get(GIVEN_UP)
+    unmet = karpenter_unmet(at, node)
     if unmet is None:
-        restored = ChangeNode(name=meta.name, uid=meta.uid, annotations={GIVEN_UP: None}, uncordons=mark == CORDONED)
-        return Wait() if mark is None else restored
-    deadline = at.deadlines.of_setup(claim, node, unmet.awaited if is_ours else WaitKind.KARPENTERS_NODE)
+        if not claim.holds(REBOOTING):
+            history.note_success(claim)
+        return _restored(node)
+    deadline, is_marked = history.deadline(at), GIVEN_UP in node.metadata.annotations
+    if not (is_marked or at.is_over(deadline.time)):
+        return Wait(until=time_of(deadline.time))
+    if any(one.metadata.annotations.get(DO_NOT_REPAIR) == "true" for one in (claim, node)):
+        return at.next_review
+    if not is_marked:
+        # Karpenter does not count on a cordoned node, so it keeps no pod waiting, and somebody may be examining it.
+        if node.spec.unschedulable or not at.is_needed():
+            return at.next_review
+        history.note_failure(at)
+    # Only a cordon tells Karpenter to launch another node, and lets the node's daemons be repaired.
+    return _given_up(at, unmet, deadline, cordons=True)
+
+
+def _overdue_step(at: NodeClaimSituation, node: Node) -> Step:
+    """Return what the deadline means for a registered NodeClaim that was written for Karpenter to launch."""
+    unmet = karpenter_unmet(at, node)
+    if unmet is None:
+        return _restored(node)
+    deadline = at.deadlines.of_setup(at.claim, node, unmet.awaited)
     if not at.is_over(deadline.time):
         return Wait(until=time_of(deadline.time))
-    if not (is_ours or mark or at.is_needed()):
-        return at.next_review
-    if is_ours and not mark and (counted := at.counted(launch_failures.failure_at(unmet.awaited), deadline.time)):
-        return counted
+    is_marked = GIVEN_UP in node.metadata.annotations
+    counted = None if is_marked else at.counted(launch_failures.failure_at(unmet.awaited), deadline.time)
+    return counted or _given_up(at, unmet, deadline, cordons=False)
+
+
+def _given_up(at: NodeClaimSituation, unmet: Unmet, deadline: SetupDeadline, *, cordons: bool) -> Step:
+    """Delete the NodeClaim, or mark its node while jobs run there."""
+    meta = at.nodes[0].metadata
     if not at.has_jobs:
         return Delete(notices=(deadline.notice(unmet.awaited, unmet.message),))
-    # Only a cordon tells Karpenter to launch another node, and lets the node's daemons be repaired.
-    cordons = not (is_ours or node.spec.unschedulable)
-    marking = ChangeNode(
+    if GIVEN_UP in meta.annotations:
+        return at.next_review
+    return ChangeNode(
         name=meta.name,
         uid=meta.uid,
         annotations={GIVEN_UP: CORDONED if cordons else "true"},
@@ -141,7 +167,13 @@ def overdue_step(at: NodeClaimSituation) -> Step:
         cordons=cordons,
         notices=(deadline.notice(unmet.awaited, unmet.message, is_kept=True),),
     )
-    return at.next_review if mark else marking
+
+
+def _restored(node: Node) -> Step:
+    meta = node.metadata
+    if (mark := meta.annotations.get(GIVEN_UP)) is None:
+        return Wait()
+    return ChangeNode(name=meta.name, uid=meta.uid, annotations={GIVEN_UP: None}, uncordons=mark == CORDONED)
 
 
 def _has_dra_devices(at: NodeClaimSituation, node: Node) -> bool:

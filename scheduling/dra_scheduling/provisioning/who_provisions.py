@@ -4,7 +4,7 @@ Karpenter acts on every pod whose condition `PodScheduled` has the reason `Unsch
 scheduler writes that reason, and so decides: it plans first, and shows the reason only on pods that it leaves.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import Refusal
@@ -21,6 +21,7 @@ from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod
 from dra_scheduling.provisioning.pending_pod import ask
 from dra_scheduling.state.assignments import Nominated, OutOfBudget, Refused
+from kube_cel.quantity import Quantity
 
 WAITING_FOR_NODE = "WaitingForNode"
 """This scheduler brings the node."""
@@ -114,11 +115,22 @@ def may_be_for(claim: NodeClaim, pod: Pod) -> bool:
 
 def has_room_for(claim: NodeClaim, pod: Pod) -> bool:
     """Whether a NodeClaim of Karpenter requests enough for the pod, and neither its taints nor its labels refuse it."""
+    return _fits(claim, claim.spec.resources.requests, pod)
+
+
+def would_take(claim: NodeClaim, pod: Pod) -> bool:
+    """Whether Karpenter may count on a launched NodeClaim for the pod: it goes by the machine, not by the request."""
+    labels = claim.metadata.labels
+    is_selected = all(labels.get(key, value) == value for key, value in pod.spec.node_selector.items())
+    return is_selected and _fits(claim, claim.spec.resources.requests | claim.status.allocatable, pod)
+
+
+def _fits(claim: NodeClaim, resources: Mapping[str, Quantity], pod: Pod) -> bool:
     if pod.spec.resource_claims and not requested_drivers(claim):
         return False
-    requested = base_units({name: amount.nano for name, amount in claim.spec.resources.requests.items()})
+    room = base_units({name: amount.nano for name, amount in resources.items()})
     requirements = Requirements.of_new_node(*required(claim.spec.requirements))
-    return pod_requests(pod).has_room_in(requested.amounts) and _admits(claim.spec.taints, requirements, pod)
+    return pod_requests(pod).has_room_in(room.amounts) and _admits(claim.spec.taints, requirements, pod)
 
 
 def _admits(taints: Iterable[Taint], requirements: Requirements, pod: Pod) -> bool:

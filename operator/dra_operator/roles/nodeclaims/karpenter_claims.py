@@ -16,9 +16,10 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.nodeclaims import NodeClaimSituation, Step, Wait, gate_step, is_own
 from dra_scheduling.nodeclaims.conditions import REGISTERED
-from dra_scheduling.nodeclaims.karpenter_nodeclaims import delegated_step, finishing_step, overdue_step
+from dra_scheduling.nodeclaims.karpenter_nodeclaims import delegated_step, finishing_step, stuck_step
 from dra_scheduling.nodeclaims.karpenter_protection import keeps_node, protection_step
-from dra_scheduling.provisioning.who_provisions import asks_for_node, has_room_for
+from dra_scheduling.nodeclaims.setup_history import SetupHistory
+from dra_scheduling.provisioning.who_provisions import asks_for_node, would_take
 from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.wire import KubernetesObject, key_of
 
@@ -36,11 +37,13 @@ class ForeignClaims:
         self._unlaunched_by_type: InvertedIndex[str] = InvertedIndex()
         self._used: set[str] = set()
         """The NodeClaims on whose node a pod has had a resource that Karpenter still waits for."""
+        self._history = SetupHistory()
 
     def concerned(self, value: KubernetesObject, *, is_gone: bool) -> Iterable[str]:
         """Take note of an event; return the NodeClaims that it concerns, besides those that the index names."""
         if is_gone and isinstance(value, NodeClaim):
             self._used.discard(value.name)
+            self._history.forget(value)
         unfinished = self._unfinished_under(value) if self._index.has_machines and isinstance(value, Pod) else ()
         if self._mode is not NodeClaimsMode.KARPENTER:
             return unfinished
@@ -70,7 +73,7 @@ class ForeignClaims:
         if step == Wait():
             step = finishing_step(at, was_used=claim.name in self._used) or step
         if isinstance(step, Wait) and self._mode.creates and not is_delegated(claim) and claim.holds(REGISTERED):
-            step = step.then(overdue_step(at))
+            step = step.then(stuck_step(at, self._history))
         protects = self._mode is NodeClaimsMode.KARPENTER and not is_own(claim)
         until = self._awaited_until(at) if protects else 0.0
         is_awaited = not at.is_over(until)
@@ -85,7 +88,7 @@ class ForeignClaims:
             return self._has_pending_nominee(claim)
         unbound = (pod for pod in self._cache.of_kind(Pod) if not pod.spec.node_name)
         ours = (pod for pod in unbound if pod.spec.scheduler_name in self._schedulers and _is_pending(pod))
-        return any(asks_for_node(pod) and has_room_for(claim, pod) for pod in ours)
+        return any(asks_for_node(pod) and would_take(claim, pod) for pod in ours)
 
     def _has_pending_nominee(self, claim: NodeClaim) -> bool:
         named = ((one.uid, self._cache.get(Pod, one.key)) for one in nominees_of(claim))

@@ -128,6 +128,20 @@ cases:
     - {world: {nodeclaims: {c: *overdue}, nodes: {n: *dead}, pods: {large: {<<: *asks, cpu: 3}, other: {<<: *asks, spec: {schedulerName: other}}}}}
     - {world: {pods: {p: *asks}}, mode: gate}
     - {world: {}, mode: own, claims: []}
+  it ends for a pod that fits the machine, whatever was requested:
+    - world:
+        nodeclaims: {c: {<<: *overdue, is: {zone: z1}, status: {allocatable: {cpu: "4"}}}}
+        nodes: {n: *dead}
+        pods: {large: {<<: *asks, cpu: 5}, elsewhere: {<<: *asks, spec: {nodeSelector: {topology.kubernetes.io/zone: z2}}}}
+    - {world: {pods: {p: {<<: *asks, cpu: 3}}}, mode: own, claims: []}
+  it stays if somebody has cordoned its node:
+    - {world: {nodeclaims: {c: *overdue}, nodes: {n: {<<: *dead, closed: true}}, pods: {p: *asks}}, cordoned: true}
+  or has forbidden its repair:
+    - world:
+        nodeclaims: {c: *overdue}
+        nodes: {n: {<<: *dead, metadata: {annotations: &as-it-is {karpenter.sh/do-not-repair: "true"}}}}
+        pods: {p: *asks}
+      node: *as-it-is
   under a job its node is cordoned instead, until it has recovered:
     - world: {nodeclaims: {c: *overdue}, nodes: {n: *dead}, pods: {job: *job, p: *asks}}
       node: &cordoned {dra-scheduler.dev/given-up: cordoned}
