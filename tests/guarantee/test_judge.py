@@ -171,6 +171,13 @@ def beside_a_pool(seconds):
     return [POOL, *(one for one in awaiting(seconds) if not isinstance(one, ev.Nominated))]
 
 
+def cooling(seconds, gpus=2):
+    """Return a job that waits beside borrowers for as long as a force-deleted pod's GPUs are held."""
+    pods = *running("old", "b", 1, 1, 1, 1), *running("slow", "", 4 - gpus, gpus, on="m", grace=seconds)
+    forced = ev.Forced("slow1"), ev.Gone("slow1"), ev.Held(places=(ev.Place("m"),))
+    return [SECOND, *pods, *forced, *NEW, seconds, ev.Held(), ev.Bound("new0", "m")]
+
+
 def behind(*sizes, **terms):
     """Return a small job of a queue with a quota of 6, in which one with these pods has reserved for two hours."""
     first = *waiting("big", "a", *sizes, minimum=len(sizes), may_evict=False), reserved("big0"), 7200
@@ -203,6 +210,8 @@ PLANTED = {
     "a queue loses its quota to spare a pod that would not come back": ("quota", [*SPARING, *evicting("big0")]),
     "a job waits an hour for a pod that is not its victim": ("late", awaiting(3600)),
     "it does so beside a NodePool": ("late", beside_a_pool(3600)),
+    "it does so for a force-deleted pod": ("late", cooling(3600)),
+    "it waits for a force-deleted pod's GPUs, which are too few": ("late", cooling(1200, gpus=1)),
     "a job is held back that leaves the earlier one its quota and nodes": ("late", behind(4)),
     "a higher priority is held back": ("late", behind(3, 3, priority=1)),
     "a job that could never start holds back": ("late", behind(6)),
@@ -361,6 +370,7 @@ RIGHT = {
     "safe pods on another model are no part of the share": paying_on_l4(3),
     "a job waits 20 minutes for a pod that is not its victim": awaiting(1200),
     "it does so beside a NodePool": beside_a_pool(1200),
+    "it does so for a force-deleted pod": cooling(1200),
     "it waits an hour rather than stop a service": awaiting(3600, serves=True),
     "a job is held back by an earlier one that needs its quota": behind(3, 3),
     "a service stops rather than a higher priority": [

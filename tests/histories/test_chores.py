@@ -11,6 +11,10 @@ from dra_histories.failures import judged
 from dra_histories.mixed_plans import plan_of
 from dra_histories.plans import Plan, Step, Wish
 from dra_histories.play import play
+from dra_histories.world import World
+from dra_scheduling.jobs.job_names import job_name
+from dra_scheduling.jobs.members.membership import group_key
+from dra_scheduling.model.base import OwnerReference
 
 FINDINGS = {
     "false-record": ("cause", "(Reclaim), though it is within its quota"),
@@ -51,12 +55,15 @@ def test_a_planted_fault_is_found(name):
 
 
 PLACE = ev.Held(places=(ev.Place("old", "a", 1),))
+OTHER = (900, ev.Created("other", "job", "other", 1)), (900, ev.Nominated("other", "old"))
 LATE_BINDS = {
     "a new pod": ([], True),
     "promised in time": ([(900, ev.Nominated("late", "old"))], False),
     "promised too late": ([(1500, ev.Nominated("late", "old"))], True),
     "promised another node": ([(900, ev.Nominated("late", "other"))], True),
     "a withdrawn promise": ([(900, ev.Nominated("late", "old")), (950, ev.Nominated("late"))], True),
+    "just after a promise to another pod": ([*OTHER, (1750, ev.Bound("other", "old"))], False),
+    "long after that": ([*OTHER, (1600, ev.Bound("other", "old"))], True),
     "beside a held place": ([(1500, PLACE)], False),
     "long after a held place": ([(1500, PLACE), (1600, ev.Held())], True),
     "beside a hold for nobody": ([(1500, ev.Held(places=(ev.Place("old"),)))], True),
@@ -75,6 +82,33 @@ def test_an_expired_node_takes_a_pod_only_by_an_earlier_promise_or_while_it_hold
         books.add(event)
 
     assert found == [("retire", "late is bound to old, which is closed or should be")] * is_wrong
+
+
+@pytest.mark.parametrize(
+    ("name", "priority", "quota", "is_overdue"),
+    [("next", 100, 1, False), ("next", 100, 2, True), ("next", 50, 1, True), ("chat", 100, 1, True)],
+    ids=["ahead in line", "quota for both", "preemptible", "an equal replica"],
+)
+def test_an_expired_node_may_stay_only_for_a_waiting_pod_that_would_take_its_quota(name, priority, quota, is_overdue):
+    template, books = ev.Template(expire_after=1000), Books()
+    start = ev.Upkeep(template), ev.Bought("old", 0, 1.0, template, ()), ev.NodeSet("old", 4), ev.QueueSet("a", quota)
+    start += ev.Submitted("chat", "a", 100, is_service=True), ev.Submitted("next", "a", priority)
+    start += ev.Created("runs", "chat", "runs", 1), ev.Bound("runs", "old"), ev.Created("waits", name, "waits", 1)
+    for event in start:
+        books.add(event)
+
+    books.now = 2000
+
+    assert bool(list(Removals(books).overdue())) == is_overdue
+
+
+def test_a_forced_deletion_that_wakes_no_pod_is_stored_before_a_restart():
+    steps = Step(0, "submit", "slow"), Step(100, "force", "slow"), Step(101, "restart", number=15)
+    slow = Wish("slow", "Job", "a", gpus=4, linger=230)
+
+    history = play(Plan((ev.NodeSet("n0", 4, has_dra=True),), (ev.QueueSet("a", 4),), (slow,), steps, rest_seconds=500))
+
+    assert [time for time, one in history if isinstance(one, ev.Bound)] == [0, 340]
 
 
 def test_no_nodes_are_planned_again_and_again_for_a_pod_that_awaits_a_forced_deletion():
@@ -101,3 +135,10 @@ def test_a_drifted_node_is_replaced_only_once_no_job_has_reserved_the_limits_of_
     history = play(Plan((), (ev.QueueSet("a", 8),), wishes, steps, machines=2, upkeep=ev.Upkeep(), rest_seconds=500))
 
     assert [(time > 3000, one.reason) for time, one in history if isinstance(one, ev.Removes)] == [(True, ev.DRIFTED)]
+
+
+def test_a_job_that_is_gone_is_still_called_by_its_name():
+    job = World({}, ()).save({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "sweep"}})["metadata"]
+    group = group_key("default", OwnerReference(name=job["name"], uid=job["uid"]))
+
+    assert job_name(group, None).short == "job sweep"

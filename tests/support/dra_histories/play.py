@@ -223,7 +223,7 @@ class Outside:
         else:
             self._set_queue(queue_edits.patched(queue, step, self._definitions[queue.name]))
         if not world.down_until:
-            # A patch may wake no pod. The old spec would then be stored only with a later decision, or never.
+            # A restart in this same instant would otherwise lose the old spec, as if no scheduler had run.
             world.stage.end_turn()
 
     def _set_queue(self, queue: ev.QueueSet) -> None:

@@ -98,6 +98,9 @@ class World:
         """Do the next thing that is due by then; return whether there was one."""
         api = self.stage.api
         timer = self._timers[0][0] if self._timers else inf
+        if timer > api.time and not self.down_until:
+            # Not after each change, so that a scheduler that stops in the same instant has stored nothing of it.
+            self.stage.end_turn()
         when = min(timer, inf if self.down_until else self.stage.next_time())
         if when > START + end:
             return False
@@ -121,7 +124,8 @@ class World:
         """Create or update an object, and return it with the metadata that the server gives."""
         meta, before = raw["metadata"], self._stored.get((raw["kind"], raw["metadata"]["name"]))
         if before is None:
-            meta |= self._identity() | {"generation": 1}
+            # Once a workload is gone, the product tells its name from its PodGroup's by the form of a real UID.
+            meta |= self._identity("00000000-0000-4000-8000-{:012}") | {"generation": 1}
         else:
             old = before["metadata"]
             meta |= {"uid": old["uid"], "creationTimestamp": old["creationTimestamp"]}
@@ -258,8 +262,8 @@ class World:
         """The stored objects of the kinds that only the role `podgroups` reads."""
         return [raw for (kind, _), raw in self._stored.items() if kind in CUSTOM_KINDS]
 
-    def _identity(self) -> dict:
-        return {"uid": f"u{next(self._serial):04}", "creationTimestamp": time_of(self.stage.api.time)}
+    def _identity(self, uid: str = "u{:04}") -> dict:
+        return {"uid": uid.format(next(self._serial)), "creationTimestamp": time_of(self.stage.api.time)}
 
     def _put(self, value) -> None:
         stored = self.stage.api.get(type(value), key_of(value))

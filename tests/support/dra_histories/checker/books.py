@@ -12,6 +12,7 @@ NON_PREEMPTIBLE = 100
 """With queues, jobs of this priority and above are never victims, except of system pods."""
 OLD_SECONDS = 28 * 86_400.0
 """A pod that declares no run time and has run for so long cannot be expected to end."""
+COOLDOWN_SECONDS = 30.0
 EDIT_SECONDS = 1.0
 """So long an edit may take to reach the scheduler. Pods that were waiting before it may start by the old minimum."""
 
@@ -195,6 +196,8 @@ class Books:
         self.lost_at: dict[str, float] = {}
         """When each node was last lost."""
         self.tainted_at: dict[str, float] = {}
+        self.cools_until: dict[str, float] = {}
+        """Until when each node may have GPUs that are held for force-deleted pods."""
         self.oldest_view = lambda _: -inf
         """Since when a scheduler that acts at this time may have missed an edit, while it is down or disturbed."""
 
@@ -245,6 +248,10 @@ class Books:
                 self._leave(self.pods[event.pod])
             case ev.Deleted():
                 self._leave(self.pods[event.pod])
+            case ev.Forced():
+                pod = self.pods[event.pod]
+                end = self.now + max(pod.gang.workload.grace, COOLDOWN_SECONDS)
+                self.cools_until[pod.node] = max(self.cools_until.get(pod.node, end), end)
             case ev.Gone():
                 pod = self.pods.pop(event.pod)
                 self._leave(pod)

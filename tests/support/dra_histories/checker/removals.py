@@ -75,6 +75,10 @@ class Removals:
         if any(one.node == node and one.queue for one in self._books.held.places):
             # It opens for the place of a lost member, and a taint cannot tell that pod from others.
             return self._books.now
+        promises = (one.nomination for one in self._books.promised)
+        if any(where == node and time <= self._open_at.get(node, inf) + NOTICE_SECONDS for time, where in promises):
+            # The taint would keep that pod out, too.
+            return self._books.now
         is_next = any(map(_has_work, self._pods_on(node))) and not self._others_go(node)
         if_drifted = max(self._drifted_at(node), self._last_frozen()) if is_next else inf
         return min(self._expires_at(node), if_drifted, self._books.now)

@@ -31,14 +31,24 @@ def refusal(books: Books, pod: Member, moved: Collection[Member], gone: Collecti
 
 
 def may_be_refused(books: Books, pod: Member) -> bool:
-    """Whether any limit or quota that its replacement might need is exceeded."""
+    """Whether any limit or quota that its replacement might need is exceeded, counting pods that ask before it."""
     job = pod.gang.workload
-    return any(
-        books.charged(queue) > queue.limit
-        or any(books.charged(queue, one.name) > one.limit for one in queue.models)
-        or (not books.is_preemptible(job) and not books.is_within_quota(job))
-        for queue in books.path(job.queue)
-    )
+    waiting = [one for one in books.pods.values() if not (one.node or one.is_nominated) and _may_go_first(one, pod)]
+    for queue in books.path(job.queue):
+        ahead = books.below(queue, waiting)
+        limits = ("", queue.limit), *((one.name, one.limit) for one in queue.models)
+        if any(books.charged(queue, model) + gpus(ahead) > limit for model, limit in limits):
+            return True
+        safe = gpus(one for one in ahead if not books.is_preemptible(one.gang.workload))
+        if not (books.is_preemptible(job) or books.is_within_quota(job, safe)):
+            return True
+    return False
+
+
+def _may_go_first(waiting: Member, pod: Member) -> bool:
+    """Whether it may be in line before the pod's replacement. An equal replica may take that turn."""
+    its, job = waiting.gang.workload, pod.gang.workload
+    return its is not job and (its.queue != job.queue or its.priority >= job.priority)
 
 
 def _needs_quota(books: Books, pod: Member) -> bool:

@@ -159,9 +159,10 @@ class Lateness:
             books.now = then
 
     def _turning_points(self) -> Iterator[float]:
-        """Yield when the scheduler returns, an owner's back-off or a minimum runtime ends, or a pod overruns."""
+        """Yield when the scheduler returns, a back-off, cool-down or minimum runtime ends, or a pod overruns."""
         books = self._books
         yield books.down_until
+        yield from (end - before for end in books.cools_until.values() for before in (0, PATIENCE_SECONDS))
         terms = {time for one in books.queues.values() for time in (one.preempt_after, one.reclaim_after) if time}
         for pod in books.pods.values():
             yield from (pod.gang.waits_until, pod.nomination[0] + PATIENCE_SECONDS)
@@ -175,7 +176,7 @@ class Lateness:
             return
         quotas = Quotas(books)
         for gang in (one for one in waiting if quotas.fit or one.workload.serves):
-            if self._awaits_grace_period(gang, quotas):
+            if self._awaits_grace_period(gang, quotas) or self._awaits_cooldown(gang, quotas):
                 self._clocks |= {gang: before[gang]} if gang in before else {}
             elif (victims := self.victims_for(gang, quotas)) is not None:
                 self._clocks[gang] = before.get(gang, 0) + seconds
@@ -215,6 +216,16 @@ class Lateness:
         ending = [one for one in books.pods.values() if one.node and one.leaving_since + one.gang.workload.grace <= end]
         room = self._room_for(gang, quotas) if ending and books.now < end else None
         return room is not None and not room.fits(()) and room.fits(ending)
+
+    def _awaits_cooldown(self, gang: Gang, quotas: Quotas) -> bool:
+        """Whether the GPUs of force-deleted pods make room within half an hour. A repair does not wait for them."""
+        books = self._books
+        nodes = [node for node, end in books.cools_until.items() if books.now < end <= books.now + PATIENCE_SECONDS]
+        room = self._room_for(gang, quotas) if nodes and not gang.is_in_part else None
+        if room is None or room.fits(()):
+            return False
+        room.cool(nodes)
+        return room.fits(())
 
     def victims_for(self, gang: Gang, quotas: Quotas) -> Pods | None:
         """Return the borrowed pods, perhaps none, whose room the job is owed now."""

@@ -36,16 +36,17 @@ class Room:
             # These may have been chosen later, so they free nothing but the room that is promised.
             coming[pod.node] = max(coming[pod.node] - pod.made.gpus, 0)
         ending, free = [one for one in self._bound if one.is_leaving], Counter[str]()
-        for place in books.held.places:
+        for place in (one for one in books.held.places if one.gpus):
             # A place is not in the room of a pod that began to terminate later.
             awaits = any(one.node == place.node and one.leaving_since <= books.held_since[place] for one in ending)
             # Room for a fraction is counted in GPUs that have any, and each held fraction may fill another one.
-            (coming if awaits else free)[place.node] += (ceil(place.gpus) if ask.is_fraction else place.gpus) or inf
+            (coming if awaits else free)[place.node] += ceil(place.gpus) if ask.is_fraction else place.gpus
         for pod in ending:
             coming[pod.node] -= pod.made.gpus
         # No event shows for whom a machine is being launched.
         machines = (one.name for one in books.all_nodes() if one.name not in books.nodes)
-        self._kept = {**(+coming + free), **dict.fromkeys((*closed, *machines), inf)}
+        self._kept_by_count = {**(+coming + free), **dict.fromkeys((*closed, *machines), inf)}
+        self._kept = self._kept_by_count | {one.node: inf for one in books.held.places if not one.gpus}
         self._cpus = [Member(one.made._replace(gpus=0), one.gang, one.nomination[1]) for one in promised]
         self._cpus += (_without_gpus(one) for one in books.held.places if one.cpus)
         self._unbound = [*promised, *ahead]
@@ -58,6 +59,11 @@ class Room:
     def open(self, nodes: Iterable[str]) -> None:
         """Count on these machines, which nobody has ordered."""
         self._kept |= dict.fromkeys(nodes, 0)
+
+    def cool(self, nodes: Iterable[str]) -> None:
+        """Count on the GPUs that these nodes hold for force-deleted pods."""
+        self._kept |= {one: self._kept_by_count.get(one, 0) for one in nodes}
+        self._answers.clear()
 
     def fits(self, gone: Collection[Member]) -> bool:
         key = gone = frozenset(gone)
