@@ -123,6 +123,14 @@ def test_the_pods_of_an_earlier_decision_come_first():
     assert len(stuck(fleet, "a")) == 1
 
 
+def add_waiting(fleet, priority, labels=FIRM):
+    """Add a pending pod of another workload. All others of a fleet have the same owner, and so are one job."""
+    add_pod(fleet, "waiting", labels=labels, owner="StatefulSet")
+    pod = fleet.cluster.pod(ObjectKey("default", "waiting"))
+    meta = replace(pod.metadata, owner_references=(replace(pod.metadata.controller, name="other", uid="other"),))
+    fleet.cluster.apply(replace(pod, metadata=meta, spec=replace(pod.spec, priority=priority)))
+
+
 def bound_by_request(fleet, name):
     pod = fleet.cluster.pod(ObjectKey("default", name))
     spec = {"podName": name, "podUID": pod.metadata.uid, "selectedNode": pod.spec.node_name}
@@ -138,14 +146,22 @@ def test_a_waiting_pod_that_is_ahead_in_line_would_take_the_quota(priority, is_l
     fleet = three_pods(queue("team", 3))
     if has_request:
         bound_by_request(fleet, "of-a")
-    add_pod(fleet, "waiting", owner="StatefulSet")
-    pod = fleet.cluster.pod(ObjectKey("default", "waiting"))
-    fleet.cluster.apply(replace(pod, spec=replace(pod.spec, priority=priority)))
+    add_waiting(fleet, priority)
     running = fleet.cluster.pod(ObjectKey("default", "of-a"))
 
     assert bool(stuck(fleet, "a")) == is_lost
     assert bool(queue_refusals(fleet.cluster, [running], waiting=fleet.cluster.pending())) == is_lost
     assert len(fleet.cluster.placements.living(running)) == has_request
+
+
+@pytest.mark.parametrize(("running", "waiting", "is_lost"), [("low", "high", True), ("high", "low", False)])
+def test_the_line_goes_by_the_priorities_of_jobs_which_the_pods_specs_may_lack(running, waiting, is_lost):
+    kind = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass"}
+    classes = (kind | {"metadata": {"name": name}, "value": value} for name, value in (("low", 100), ("high", 125)))
+    fleet = three_pods(queue("team", 3), *classes, labels=FIRM | {"priorityClassName": running})
+    add_waiting(fleet, -1 if is_lost else 100, FIRM | {"priorityClassName": waiting})
+
+    assert bool(stuck(fleet, "a")) == is_lost
 
 
 @pytest.mark.parametrize(("limit", "is_lost"), [(2, False), (1, True)])
