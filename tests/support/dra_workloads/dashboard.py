@@ -23,10 +23,8 @@ def ray_dashboard(api: ApiClient) -> Iterator[str]:
         def do_GET(self):
             url = urlsplit(self.path)
             head, namespace, *_ = url.hostname.split(".")
-            if url.path.startswith("/api/serve/"):
-                self.answer(_applications(api, namespace, head.removesuffix("-head-svc")))
-            else:
-                self.answer(_job(api, namespace))
+            read = _applications if url.path.startswith("/api/serve/") else _job
+            self.answer(read(api, namespace, head.removesuffix("-head-svc")))
 
         def do_PUT(self):
             self.rfile.read(int(self.headers["Content-Length"]))
@@ -51,10 +49,11 @@ def ray_dashboard(api: ApiClient) -> Iterator[str]:
             server.shutdown()
 
 
-def _job(api: ApiClient, namespace: str) -> Json:
-    """A Ray job has succeeded once a submitter in its namespace has."""
-    is_done = any(job["status"].get("succeeded") for job in api.items("batch/v1/jobs", namespace=namespace))
-    return {"status": "SUCCEEDED" if is_done else "RUNNING"}
+def _job(api: ApiClient, namespace: str, name: str) -> Json:
+    """A cluster's job has succeeded once its submitter has, whose Job has the name of the RayJob."""
+    cluster = api.find(KINDS["RayCluster"], name, namespace=namespace)
+    job = cluster and api.find(KINDS["Job"], cluster["metadata"]["ownerReferences"][0]["name"], namespace=namespace)
+    return {"status": "SUCCEEDED" if job and job["status"].get("succeeded") else "RUNNING"}
 
 
 def _applications(api: ApiClient, namespace: str, name: str) -> Json:

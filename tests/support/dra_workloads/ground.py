@@ -50,7 +50,8 @@ class Ground:
         """A node in the rack of its first letter."""
         name, is_plugin = f"{self.name}-{short_name}", self._life.devices == "plugin"
         labels = {LIFE: self.name, RACK: f"{self.name}-{short_name[0]}"}
-        self._api.create(manifests.node(name, labels=labels, resources={GPU: str(gpus)} if is_plugin else {}))
+        room = ({GPU: str(gpus)} if is_plugin else {}) | ({"cpu": str(self._life.cpus)} if self._life.cpus else {})
+        self._api.create(manifests.node(name, labels=labels, resources=room))
         if gpus and not is_plugin:
             pool, devices = manifests.pool(name), manifests.numbered(gpus)
             self._api.create(manifests.resource_slice(name, driver=DRIVER, pool=pool, devices=devices, nodeName=name))
@@ -141,8 +142,12 @@ class Ground:
         for name, terms in ({"team": {"quota": total}, "other": {}} | self._life.queues).items():
             self._create_queue(f"{self.name}-{name}", parentQueue=self.name, **terms)
 
-    def _create_queue(self, name: str, *, quota: int = 0, limit: int = -1, weight: int = 1, **spec: object) -> None:
+    def _create_queue(
+        self, name: str, *, quota: int = 0, limit: int = -1, weight: int = 1, cpus: int = 0, **spec: object
+    ) -> None:
         spec["resources"] = {"gpu": {"quota": quota, "limit": limit, "overQuotaWeight": weight}}
+        if cpus:
+            spec["resources"]["cpu"] = {"quota": 1000 * cpus, "limit": 1000 * cpus}
         self._api.create(
             {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": name}, "spec": spec}
         )
@@ -162,10 +167,10 @@ class Ground:
             spec["nodeSelector"][manifests.HOSTNAME] = f"{self.name}-{node}"
         if seconds := spec.pop("loads", 0):
             metadata["annotations"] = {**metadata["annotations"], LOADING: str(seconds)}
-        gpus = spec.pop("gpus", 1)
+        gpus, limits = spec.pop("gpus", 1), {"cpu": str(spec.pop("cpus", "100m"))}
         if gpus and self._life.devices == "claims":
             spec["resourceClaims"] = [manifests.from_template("gpu", f"gpus-{gpus}")]
-            container = manifests.container("main", "gpu", limits={"cpu": "100m"})
+            container = manifests.container("main", "gpu", limits=limits)
         else:
-            container = manifests.container("main", limits={"cpu": "100m"} | ({GPU: gpus} if gpus else {}))
+            container = manifests.container("main", limits=limits | ({GPU: gpus} if gpus else {}))
         return {"metadata": metadata, "spec": spec | {"containers": [container]}}

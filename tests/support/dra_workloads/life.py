@@ -45,7 +45,7 @@ class Data(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
 
 
 class PodTemplate(dict):
-    """What the tag `!pod` marks: `part`, `gpus`, `node`, `loads`, `annotations`, and fields of a PodSpec."""
+    """What the tag `!pod` marks: `part`, `gpus`, `cpus`, `node`, `loads`, `annotations`, and fields of a PodSpec."""
 
 
 class Submitted(Data):
@@ -134,6 +134,7 @@ class Step(Data):
 class Life(Data):
     nodes: dict[str, int]
     steps: tuple[Step, ...]
+    cpus: int | None = None
     devices: Literal["plugin", "claims", "extended"] = "plugin"
     queues: dict[str, dict[str, Any]] = {}
     exclusive: str = ""

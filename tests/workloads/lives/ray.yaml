@@ -5,6 +5,17 @@ shapes:
   - &cluster {kind: RayCluster, spec: *spec}
   - &hosts {<<: *two, numOfHosts: 2, minReplicas: 1}
   - &urgent {urgent: {priority: build-preemptible}}
+  # Its cluster has 4 CPUs. The head is slow, so that both clusters of a step wait before there is any submitter.
+  - &job
+    kind: RayJob
+    spec:
+      entrypoint: python train.py
+      shutdownAfterJobFinishes: true
+      rayClusterSpec:
+        headGroupSpec: {<<: *head, template: !pod {part: head, gpus: 0, cpus: 2, loads: 5}}
+        workerGroupSpecs: [{<<: *two, template: !pod {part: worker, cpus: 1}}]
+      submitterPodTemplate: !pod {part: submitter, gpus: 0, cpus: 0.5, restartPolicy: Never}
+  - &one-job {head: 1, worker: 2, submitter: 1}
 
 lives:
   start-to-end:
@@ -20,6 +31,26 @@ lives:
               submitterPodTemplate: !pod {part: submitter, gpus: 0, restartPolicy: Never}
         running: {head: 1, worker: 2, submitter: 1}
       - {succeed: [submitter], status: {ray: Complete}}
+
+  # Two clusters would leave no CPU for a submitter: first on the only node, and then in the limit of `other`.
+  submitters-find-room:
+    nodes: {a1: 4}
+    cpus: 8
+    queues: {team: {quota: 4}, other: {quota: 4, cpus: 8}}
+    steps:
+      - create: {first: *job, second: *job}
+        running: *one-job
+        pending: {head: 1, worker: 2}
+        says: {head: limited by cpu}
+      - {succeed: [submitter], running: *one-job}
+      - {succeed: [submitter], status: {first: Complete, second: Complete}}
+      - add: {a2: 4}
+        create: {third: {<<: *job, queue: other}, fourth: {<<: *job, queue: other}}
+        running: *one-job
+        pending: {head: 1, worker: 2}
+        says: {head: would exceed its cpu limit}
+      - {succeed: [submitter], running: *one-job}
+      - {succeed: [submitter], status: {third: Complete, fourth: Complete}}
 
   whole-or-not-at-all:
     devices: claims
