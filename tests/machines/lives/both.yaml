@@ -69,11 +69,25 @@ lives:
       - {delete: [a]}
 
   no-driver:
-    settings: {DRA_GATE_TIMEOUT_SECONDS: "25"}
+    settings: &impatient {DRA_GATE_TIMEOUT_SECONDS: "25"}
     types: {gpu: {zones: [zone-a]}}
     steps:
       - {pods: {a: {claim: 1}}, publishes: 0, pending: [a], made: 1, events: [DRADriverPoolsTimeout.*gpu.nvidia.com], lasts: 10}
       - {types: {dear: {price: "20"}}, running: [a], nodeclaims: 1, made: 2}
+      - {delete: [a]}
+
+  one-dud:
+    settings: *impatient
+    types: {gpu: {plugin: true, described: true}}
+    duds: 1
+    steps:
+      - {pods: {a: {extended: 2}}, pending: [a], nodeclaims: 1, ready: 1, initialized: 0}
+      - running: [a]
+        nodeclaims: 1
+        made: 2
+        initialized: 1
+        events: ['offers no "nvidia.com/gpu" yet; the wait of 25 s is over']
+        lasts: 5
       - {delete: [a]}
 
   limits:

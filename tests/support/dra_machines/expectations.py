@@ -75,6 +75,7 @@ def _counts(site: Site) -> dict[str, tuple[int, int | None]]:
         "ready nodes": (sum(condition(node, "Ready").startswith("True") for node in nodes), step.ready),
         "initialized nodes": (sum(INITIALIZED in one for one in labels), step.initialized),
         "protected nodes": (sum(_is_protected(site, claim) for claim in claims), step.protected),
+        "cordoned nodes": (sum(node["spec"].get("unschedulable", False) for node in nodes), step.cordoned),
         "zones": (len({one.get(ZONE) for one in labels}), step.zones),
         "ResourceSlices": (len(site.seen[SLICES]), None if step.nodeclaims else 0),
         "ResourceClaims": (len(site.seen[CLAIMS]), none_without_pods),

@@ -25,6 +25,7 @@ class MachineType(Data):
     efa: int = 0
     labels: dict[str, str] = {}
     plugin: bool = False
+    described: bool = False
     sold_out: bool = False
     unknown: bool = False
     simulated: bool = False
@@ -80,6 +81,7 @@ class Step(Data):
     ready: int | None = None
     initialized: int | None = None
     protected: int | None = None
+    cordoned: int = 0
     zones: int | None = None
     says: dict[str, str] = {}
     conditions: dict[str, str] = {}
@@ -96,6 +98,7 @@ class Life(Data):
     types: dict[str, MachineType] = msgspec.field(default_factory=lambda: {"gpu": MachineType()})
     pool: dict[str, Any] = {}
     limit: int = -1
+    duds: int = 0
     settings: dict[str, str] = {}
     theirs: tuple[str, ...] = ()
     roles: tuple[str, ...] = ()

@@ -102,7 +102,7 @@ class Play:
 
     def _create_types(self, types: dict[str, MachineType]) -> None:
         for short, one in types.items():
-            if one.plugin:
+            if one.plugin and not one.described:
                 continue
             name = f"{self.site.name}-{short}"
             offerings = [

@@ -93,7 +93,9 @@ class Site:
             spec["requirements"] = [
                 {"key": key, "operator": "In", "values": [text]} for key, text in one.labels.items()
             ]
-        if one.gpus:
+        if one.plugin:
+            spec["capacity"] |= {GPU: str(one.gpus)}
+        elif one.gpus:
             spec["devices"] = {"groups": [{"driver": DRIVER, "name": "gpu-{index}", "count": one.gpus}]}
         body = _object(f"{OWN}/v1alpha1", "InstanceType", name, spec)
         body["metadata"]["labels"] = {f"{OWN}/node-class": self.simulated_pool if one.simulated else self.name}
