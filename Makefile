@@ -87,9 +87,10 @@ test-machines: control-plane ## get new nodes from the real Karpenter and Cluste
 test-nvidia: control-plane ## let NVIDIA's own DRA driver prepare the claims, without a GPU (Linux and gcc; ONLY=fractions)
 	@$(TOOLS) $(PY) -m dra_nvidia $(if $(ONLY),-k "$(ONLY)") $(PYTEST_ARGS)
 
-# Two clusters at a time: the ten minutes of churn run beside the rest.
-e2e: node ## run pods on real nodes: kubelet, containerd, runc and DRA drivers (root on Linux)
-	@$(BIN)/pytest tests/e2e -v -n 2 --dist worksteal --timeout 1800 $(PYTEST_ARGS)
+# Two clusters at a time: the ten minutes of churn run beside the rest. A real card serves one.
+e2e: sync ## run pods on real nodes: kubelet, containerd, runc and DRA drivers (root on Linux; GPU=1: NVIDIA's cases on this machine's card)
+	@$(TOOLS) $(PY) -m dra_nvidia.real_node
+	@$(BIN)/pytest $(if $(filter 1,$(GPU)),tests/e2e/test_nvidia.py,tests/e2e -n 2 --dist worksteal) -v --timeout 1800 $(PYTEST_ARGS)
 
 node: sync ## build the control plane, and kubelet, containerd, runc, drivers and kubectl for real nodes (once)
 	@$(TOOLS) $(PY) -m dra_node

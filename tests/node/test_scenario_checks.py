@@ -1,31 +1,34 @@
 """The checks of real-node scenarios can fail, and the format is documented."""
 
 import re
+from dataclasses import replace
 
 import msgspec
 import pytest
 
-from dra_builders import manifests
+from dra_builders import manifests, nvidia
 from dra_controlplane.installation import ROOT
 from dra_node.containers import Allocations, ContainerReport
-from dra_node.scenario import Scenario, Steps, contains, read_scenarios
+from dra_node.scenario import SCENARIOS, Scenario, Steps, contains, read_scenarios
 
 PAGE = (ROOT / "tests/e2e/README.md").read_text()
+UUID = {"uuid": {"string": "GPU-a"}}
+SLICE = {"spec": {"driver": nvidia.DRIVER, "pool": {"name": "n"}, "devices": [{"name": "gpu-0", "attributes": UUID}]}}
 
 
-def allocations(**claims: str) -> Allocations:
+def allocations(driver: str = "gpu.example.com", **claims: str) -> Allocations:
     """Pods with the claim that each uses, all of which have gpu-0, and a pod of the device plugin."""
     pods = [manifests.pod(name, manifests.from_claim("gpu", claim)) for name, claim in claims.items()]
     pods.append(manifests.pod("plugin", limits={"example.com/gpu": 1}))
     for pod in pods:
         pod["metadata"]["uid"], pod["status"] = pod["metadata"]["name"], {}
         pod["spec"]["nodeName"] = "n"
-    gpu = manifests.allocation("n", manifests.result("r", driver="gpu.example.com", pool_name="n", device_name="gpu-0"))
+    gpu = manifests.allocation("n", manifests.result("r", driver=driver, pool_name="n", device_name="gpu-0"))
     allocated = (
         {"metadata": {"name": claim, "uid": claim}, "status": {"allocation": gpu, "reservedFor": [{"uid": name}]}}
         for name, claim in claims.items()
     )
-    return Allocations(pods, allocated)
+    return Allocations(pods, allocated, [SLICE])
 
 
 def report(pod: str, *beside: str, **variables: str) -> ContainerReport:
@@ -60,6 +63,39 @@ def test_a_device_may_be_reused_later_and_shared_through_one_claim() -> None:
     assert allocations(a="x", b="y", c="x").violations([FIRST, later, sharing]) == []
 
 
+def with_card(pod: str, *beside: str) -> ContainerReport:
+    files = ["/dev/nvidia0", "/dev/nvidiactl", "/usr/bin/nvidia-smi"]
+    return replace(report(pod, *beside), files=files, cuda=["GPU-a 900 MiB"])
+
+
+@pytest.mark.parametrize(
+    ("change", "line"),
+    [
+        ({"files": ["/dev/nvidia1", *with_card("a").files]}, "sees [('', 'gpu-1'), ('x', 'gpu-0')], but was given"),
+        ({"files": ["/dev/nvidia0", "/dev/nvidiactl"]}, "has the files"),
+        ({"cuda": ["GPU-b 900 MiB"]}, "was given ['GPU-a'], but its CUDA program said ['GPU-b 900 MiB']"),
+        ({"cuda": ["use-gpu: cuMemAlloc_v2: CUDA_ERROR_OUT_OF_MEMORY (2)"]}, "CUDA_ERROR_OUT_OF_MEMORY"),
+        ({"cuda": []}, "its CUDA program said []"),
+    ],
+)
+def test_a_card_of_nvidia_that_is_wrong_or_unusable_is_found(change: dict[str, list[str]], line: str) -> None:
+    (found,) = allocations(nvidia.DRIVER, a="x").violations([replace(with_card("a"), **change)])
+
+    assert line in found
+
+
+def test_files_of_nvidia_in_a_container_without_a_card_are_found() -> None:
+    found = allocations(a="x").violations([replace(FIRST, files=["/dev/nvidiactl"])])
+
+    assert found == ["a/main has the files ['/dev/nvidiactl'] for 0 of NVIDIA's cards"]
+
+
+def test_one_card_of_nvidia_in_two_living_containers_is_found() -> None:
+    found = allocations(nvidia.DRIVER, a="x", b="y").violations([with_card("a"), with_card("b", "a")])
+
+    assert found == ["b/main started while a/main still had gpu.nvidia.com/gpu-0"]
+
+
 @pytest.mark.parametrize("wanted", [None, {"a": None}, {"a": []}, {"a": [{"b": 2}]}, {"c": {}}])
 def test_an_expectation_that_does_not_hold_is_not_met(wanted: object) -> None:
     assert not contains({"a": [{"b": 1}]}, wanted)
@@ -71,7 +107,7 @@ def test_a_misspelt_step_is_refused() -> None:
 
 
 def test_every_scenario_can_be_read_and_has_its_own_name() -> None:
-    names = [scenario.name for scenario in read_scenarios()]
+    names = [scenario.name for scenario in (*read_scenarios(), *read_scenarios(SCENARIOS / "nvidia"))]
 
     assert len(set(names)) == len(names) > 30
 

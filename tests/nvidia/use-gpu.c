@@ -1,7 +1,7 @@
 /* Takes nine tenths of the memory of every card that CUDA shows, runs a kernel on it, and keeps it until standard input
  * ends. With GPU_PORTION it takes nine tenths of that part. So a card that is handed over too early fails an allocation.
  *
- *     gcc -std=gnu23 -o use-gpu use-gpu.c -ldl && ./use-gpu </dev/null
+ *     gcc -std=gnu2x -o use-gpu use-gpu.c -ldl && ./use-gpu </dev/null
  *
  * It prints each card's UUID and the MiB that it took, and then closes its output. A failure is one line on standard
  * error. The driver's library is loaded at run time and compiles the kernel, so no CUDA toolkit is needed.

@@ -33,12 +33,17 @@ class RealCluster:
         nodes: their names.
         gates: feature gates to switch on, in Kubernetes and in the operator.
         settings: `DRA_*` variables of the operator.
+        image_files: what the image of the containers has beside the probe.
     """
 
     def __init__(
-        self, nodes: Sequence[str], gates: Sequence[str] = (), settings: Mapping[str, str] | None = None
+        self,
+        nodes: Sequence[str],
+        gates: Sequence[str] = (),
+        settings: Mapping[str, str] | None = None,
+        image_files: Mapping[str, Path] | None = None,
     ) -> None:
-        self._names, self._gates = nodes, dict.fromkeys(gates, True)
+        self._names, self._gates, self._image_files = nodes, dict.fromkeys(gates, True), image_files or {}
         self._settings = {
             "DRA_LEADER_ELECT": "false",
             "DRA_LOG_LEVEL": "info",
@@ -52,7 +57,8 @@ class RealCluster:
         with ExitStack() as stack:
             self.plane = stack.enter_context(ControlPlane(feature_gates=self._gates, profile=WITH_KUBELETS))
             self.api = self.plane.client()
-            self.nodes = {name: stack.enter_context(RealNode(self.plane, name, self._gates)) for name in self._names}
+            nodes = (RealNode(self.plane, name, self._gates, self._image_files) for name in self._names)
+            self.nodes = {node.name: stack.enter_context(node) for node in nodes}
             self.mirror = stack.enter_context(Mirror(self.api))
             self._slices = Mirror(self.api, (SLICES,))
             self._slices.listen(SLICES, lambda _, published: self._published.append(published))
@@ -99,9 +105,13 @@ class RealCluster:
     def published(self, driver: str) -> int:
         """How many devices `NODE/DRIVER` publishes."""
         node, _, name = driver.partition("/")
+        return len(self.devices(node, f"{name}.{DOMAIN}"))
+
+    def devices(self, node: str, driver: str) -> list[Json]:
+        """What the driver of this full name publishes on a node."""
         specs = (one["spec"] for one in self._slices.items(SLICES))
-        own = (spec for spec in specs if (spec.get("nodeName"), spec["driver"]) == (node, f"{name}.{DOMAIN}"))
-        return sum(len(spec.get("devices", ())) for spec in own)
+        own = (spec for spec in specs if (spec.get("nodeName"), spec["driver"]) == (node, driver))
+        return [device for spec in own for device in spec.get("devices", ())]
 
     def kubectl(self, *words: str) -> str:
         """What kubectl prints, run by an administrator in the project's folder; `ControlPlaneError` if it fails."""
@@ -128,8 +138,9 @@ class RealCluster:
         reports = self.reports()
         self.mirror.catch_up(namespace)
         pods, claims = (self.mirror.history(kind, namespace) for kind in (PODS, CLAIMS))
-        allocations = Allocations((pod for _, pod in pods), (claim for _, claim in claims))
-        return [*overdrafts(list(self._published), claims), *allocations.violations(reports)]
+        slices = list(self._published)
+        allocations = Allocations((pod for _, pod in pods), (claim for _, claim in claims), slices)
+        return [*overdrafts(slices, claims), *allocations.violations(reports)]
 
     def wait_ledger_agrees(self) -> None:
         """Waits until the scheduler's ledger holds as many devices as claims and open BindRequests name."""

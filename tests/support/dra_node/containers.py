@@ -2,6 +2,7 @@
 
 Every container runs the probe, which leaves a report on its node: its environment, in which drivers name its devices,
 and the containers that were alive when it started. Reports outlive their pods, so no container escapes the check.
+NVIDIA's driver sets no such variables. Its cards are known by their device nodes, and by the UUIDs that CUDA tells.
 """
 
 import json
@@ -11,6 +12,7 @@ from copy import deepcopy
 from dataclasses import dataclass
 from pathlib import Path
 
+from dra_builders import nvidia
 from dra_builders.manifests import SCHEDULER
 from dra_controlplane.client import Json
 from dra_node.node import INSIDE
@@ -19,6 +21,8 @@ from dra_node.programs import PROBE_IMAGE
 DRA_VARIABLE = re.compile(r"[A-Z]+_DEVICE_(\w+)_RESOURCE_CLAIM")
 PLUGIN_DRIVER = "gpu.example.com"
 """The DRA driver for the hardware that the device plugin serves."""
+CARD_NODE = re.compile(r"/dev/nvidia(\d+)")
+WITH_EVERY_CARD = frozenset({"/dev/nvidiactl", "/usr/bin/nvidia-smi"})
 
 ClaimedDevice = tuple[str, str]
 """The uid of a claim and the name of a device."""
@@ -26,11 +30,16 @@ ClaimedDevice = tuple[str, str]
 
 @dataclass(frozen=True, kw_only=True)
 class ContainerReport:
-    """One run of one container. `beside` are the ids of the runs that were alive on the node when it started."""
+    """One run of one container. `beside` are the ids of the runs that were alive on the node when it started.
+
+    `files` are those of NVIDIA's driver that it has, and `cuda` the lines that the CUDA program printed in it.
+    """
 
     id: str
     environment: Mapping[str, str]
     beside: Sequence[str] = ()
+    files: Sequence[str] = ()
+    cuda: Sequence[str] = ()
 
     @classmethod
     def read(cls, path: Path) -> ContainerReport:
@@ -51,7 +60,7 @@ class ContainerReport:
 
     @property
     def claimed(self) -> set[ClaimedDevice]:
-        """The devices from DRA drivers."""
+        """The devices from DRA drivers that name them in variables."""
         found = ((DRA_VARIABLE.fullmatch(name), uid) for name, uid in self.environment.items())
         return {(uid, match[1].lower().replace("_", "-")) for match, uid in found if match}
 
@@ -61,9 +70,14 @@ class ContainerReport:
         return self.environment.get("DEVICE_PLUGIN_GPUS", "").replace(",", " ").split()
 
     @property
+    def cards(self) -> list[str]:
+        """The devices from NVIDIA's driver, which names a card by the number of its device node."""
+        return [f"gpu-{match[1]}" for match in map(CARD_NODE.fullmatch, self.files) if match]
+
+    @property
     def devices(self) -> list[str]:
         """The names of all its devices, sorted."""
-        return sorted([*(device for _, device in self.claimed), *self.from_plugin])
+        return sorted([*(device for _, device in self.claimed), *self.from_plugin, *self.cards])
 
 
 def with_probe(spec: Json) -> Json:
@@ -84,7 +98,7 @@ def with_probe(spec: Json) -> Json:
 class Allocations:
     """Which claims every pod had, from all states that pods and claims of a namespace were in, oldest first."""
 
-    def __init__(self, pods: Iterable[Json], claims: Iterable[Json]) -> None:
+    def __init__(self, pods: Iterable[Json], claims: Iterable[Json], slices: Iterable[Json] = ()) -> None:
         # A pod counts as it was bound: after its end the claim controller may make a new claim and name that one.
         self._pods: dict[str, Json] = {}
         for pod in pods:
@@ -94,6 +108,11 @@ class Allocations:
         for claim in claims:
             for consumer in claim["status"].get("reservedFor", ()):
                 self._claims.setdefault(consumer["uid"], {})[claim["metadata"]["name"]] = claim
+        self._uuids = {
+            (spec["pool"]["name"], device["name"]): device["attributes"]["uuid"]["string"]
+            for spec in (one["spec"] for one in slices if one["spec"]["driver"] == nvidia.DRIVER)
+            for device in spec["devices"]
+        }
 
     def violations(self, reports: Sequence[ContainerReport]) -> list[str]:
         """A line for each container that saw other devices than it was given, or one that another had meanwhile."""
@@ -110,15 +129,25 @@ class Allocations:
     def _mismatches(self, report: ContainerReport) -> Iterator[str]:
         results = list(self._results(report))
         given = {(uid, result["device"]) for uid, result in results}
-        if report.claimed != given:
-            yield f"{report.title} sees {sorted(report.claimed)}, but was given {sorted(given)}"
+        cards = {result["device"]: uid for uid, result in results if result["driver"] == nvidia.DRIVER}
+        claimed = report.claimed | {(cards.get(name, ""), name) for name in report.cards}
+        if claimed != given:
+            yield f"{report.title} sees {sorted(claimed)}, but was given {sorted(given)}"
+        yield from self._unusable_cards(report, [one for _, one in results if one["driver"] == nvidia.DRIVER])
         # Counted from the spec alone: where the status lacks a mapping, status and container agree on nothing.
         resources = self._resources(report)
         wanted = sum(int(amount) for name, amount in resources.get("limits", {}).items() if "/" in name)
         special = self._claims.get(report.pod_uid, {}).get(self._special(report).get("resourceClaimName", ""))
-        seen = len(report.from_plugin) + sum(uid == special["metadata"]["uid"] for uid, _ in report.claimed if special)
+        seen = len(report.from_plugin) + sum(uid == special["metadata"]["uid"] for uid, _ in claimed if special)
         if seen < wanted or (seen > wanted and not self._reuses_requests(report)):
             yield f"{report.title} sees {seen} of its {wanted} extended resources"
+
+    def _unusable_cards(self, report: ContainerReport, results: Sequence[Json]) -> Iterator[str]:
+        uuids = sorted({self._uuids[one["pool"], one["device"]] for one in results})
+        if not (WITH_EVERY_CARD.issubset(report.files) if uuids else not report.files):
+            yield f"{report.title} has the files {list(report.files)} for {len(uuids)} of NVIDIA's cards"
+        if sorted(line.partition(" ")[0] for line in report.cuda) != uuids:
+            yield f"{report.title} was given {uuids}, but its CUDA program said {list(report.cuda)}"
 
     def _reuses_requests(self, report: ContainerReport) -> bool:
         """An init container that is no sidecar gets whole requests of later containers, so maybe more (KEP-5004)."""

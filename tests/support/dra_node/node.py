@@ -32,11 +32,13 @@ PATIENCE = 180.0
 class RealNode:
     """Is Ready on entering and gone on leaving. The control plane needs the profile `WITH_KUBELETS`."""
 
-    def __init__(self, plane: ControlPlane, name: str, feature_gates: Mapping[str, bool] | None = None) -> None:
+    def __init__(
+        self, plane: ControlPlane, name: str, feature_gates: Mapping[str, bool], image_files: Mapping[str, Path]
+    ) -> None:
         self.name = name
         self.folder = plane.folder / name
         self._plane, self._api = plane, plane.client()
-        self._gates = dict(feature_gates or {})
+        self._gates, self._image_files = dict(feature_gates), image_files
         self._supervisor: subprocess.Popen[bytes] | None = None
         self._init = 0
         self._commands: dict[str, Sequence[str]] = {}
@@ -47,7 +49,7 @@ class RealNode:
             self._configure(self._boot())
             self.start("containerd", ["containerd", f"--config={INSIDE}/containerd.toml"])
             self.wait(self.path("/run/containerd/containerd.sock").exists, "containerd to listen")
-            self.import_image(programs.write_probe_image(self.folder / "probe.tar"))
+            self.import_image(programs.write_probe_image(self.folder / "probe.tar", self._image_files))
             kubelet = ["kubelet", f"--config={INSIDE}/kubelet.yaml", f"--kubeconfig={INSIDE}/kubelet.kubeconfig"]
             self.start("kubelet", [*kubelet, f"--hostname-override={self.name}", f"--node-ip={SERVICE_ADDRESS}"])
             self.wait(self._is_ready, f"{self.name} to be Ready")

@@ -86,9 +86,9 @@ def require_tools(purpose: str, *names: str) -> None:
         raise UnsupportedMachineError(f"{purpose} needs {', '.join(absent)}: not found on PATH")
 
 
-def write_probe_image(path: Path) -> Path:
-    """Writes an image archive, as `docker save` would, whose only file is the probe."""
-    layer = _archive({"probe": (folder() / "probe").read_bytes()})
+def write_probe_image(path: Path, more: Mapping[str, Path]) -> Path:
+    """Writes an image archive, as `docker save` would, with the probe and more files by their relative paths in it."""
+    layer = _archive({name: file.read_bytes() for name, file in {"probe": folder() / "probe", **more}.items()})
     configuration = {
         "os": "linux",
         "architecture": ARCHITECTURES.get(platform.machine(), platform.machine()),

@@ -13,7 +13,7 @@ from typing import Any
 import msgspec
 import yaml
 
-from dra_builders import manifests
+from dra_builders import gpu_worlds, manifests
 from dra_cluster.mirror import CLAIMS, EVENTS, PODS
 from dra_controlplane.client import Json, path_of
 from dra_controlplane.installation import apply_fraction_policies
@@ -24,7 +24,7 @@ from dra_node.node import PATIENCE
 
 SCENARIOS = Path(__file__).parents[2] / "e2e/scenarios"
 RANGE = re.compile(r"(.*)\*(\d+)")
-DISRUPTIVE = frozenset({"start", "stop", "kill", "apply", "kubectl", "policies"})
+DISRUPTIVE = frozenset({"start", "stop", "kill", "apply", "kubectl", "policies", "queues"})
 """After these steps a cluster is not used for another scenario."""
 
 
@@ -121,10 +121,10 @@ class Steps:
             self._api.create(manifests.claim(name) | {"spec": {"devices": devices}}, namespace=self.namespace)
 
     def step_pods(self, pods: Mapping[str, Json]) -> None:
-        """Create pods that run the probe: name to PodSpec, which may hold the pod's `annotations`."""
+        """Create pods that run the probe: name to PodSpec, which may hold the pod's `annotations` and `labels`."""
         for name, given in _expanded(pods):
             pod = manifests.pod(name) | {"spec": with_probe(given)}
-            pod["metadata"]["annotations"] = pod["spec"].pop("annotations", {})
+            pod["metadata"] |= {key: pod["spec"].pop(key, {}) for key in ("annotations", "labels")}
             self._api.create(pod, namespace=self.namespace)
             self._mirror.see(PODS, self.namespace, name)
 
@@ -139,6 +139,11 @@ class Steps:
     def step_policies(self, _: None) -> None:
         """Install the admission policies for fractions of GPUs, and wait until they are in force."""
         apply_fraction_policies(self._api)
+
+    def step_queues(self, quotas: Mapping[str, float]) -> None:
+        """Create Queues that may borrow: name to the quota of GPUs."""
+        for name, quota in quotas.items():
+            self._api.create(gpu_worlds.queue(name, {"quota": quota}))
 
     def step_kubectl(self, words: list[str]) -> None:
         """Run kubectl in the namespace."""
@@ -198,6 +203,11 @@ class Steps:
             reports = self._cluster.reports_of(self.pod(later)).values()
             assert any({*runs} <= {*one.beside} for one in reports), f"{name} was not alive when {later} started"
 
+    def step_exited(self, pods: Mapping[str, int]) -> None:
+        """Expect the containers of pods to have ended, even if the pods are gone: name to exit code."""
+        for name, code in _expanded(pods):
+            self._expect(partial(self._exit_codes, name), {code})
+
     def step_running(self, pods: Mapping[str, int]) -> None:
         """Expect the numbers of all running pods with devices, by `NODE/device-plugin` and `NODE/dra`."""
         self._expect(lambda: sorted(Counter(self._running()).items()), sorted(pods.items()))
@@ -245,6 +255,11 @@ class Steps:
         pod = self.pod(name)
         assert pod["status"]["phase"] != "Failed", pod["status"]
         return self._cluster.reports_of(pod).get(container)
+
+    def _exit_codes(self, name: str) -> set[int]:
+        states = (pod for _, pod in self._mirror.history(PODS, self.namespace) if pod["metadata"]["name"] == name)
+        containers = (one["state"] for pod in states for one in pod["status"].get("containerStatuses", ()))
+        return {one["terminated"]["exitCode"] for one in containers if "terminated" in one}
 
     def _running(self) -> Iterator[str]:
         for pod in self._mirror.items(PODS, self.namespace):
