@@ -1,4 +1,4 @@
-/* The part of CUDA's driver API that use-gpu.c calls and cuda.c stands in for, by the names that libcuda.so.1 exports. */
+/* The part of CUDA's driver API that use-gpu.c calls and cuda.c stands in for, by the names in libcuda.so.1. */
 #pragma once
 
 #include <stddef.h>
@@ -33,6 +33,6 @@ CUresult cuMemAlloc_v2(CUdeviceptr *memory, size_t bytes);
 CUresult cuMemcpyDtoH_v2(void *target, CUdeviceptr source, size_t bytes);
 CUresult cuModuleLoadData(CUmodule *module, const void *image);
 CUresult cuModuleGetFunction(CUfunction *function, CUmodule module, const char *name);
-CUresult cuLaunchKernel(CUfunction function, unsigned blocks_x, unsigned blocks_y, unsigned blocks_z, unsigned threads_x,
-                        unsigned threads_y, unsigned threads_z, unsigned shared_bytes, CUstream stream,
-                        void **parameters, void **extra);
+CUresult cuLaunchKernel(CUfunction function, unsigned blocks_x, unsigned blocks_y, unsigned blocks_z,
+                        unsigned threads_x, unsigned threads_y, unsigned threads_z, unsigned shared_bytes,
+                        CUstream stream, void **parameters, void **extra);

@@ -1,5 +1,5 @@
 /* Takes nine tenths of the memory of every card that CUDA shows, runs a kernel on it, and keeps it until standard input
- * ends. With GPU_PORTION it takes nine tenths of that part. So a card that is handed over too early fails an allocation.
+ * ends. With GPU_PORTION it takes nine tenths of that part. So a handover that comes too early fails an allocation.
  *
  *     gcc -std=gnu2x -o use-gpu use-gpu.c -ldl && ./use-gpu </dev/null
  *
