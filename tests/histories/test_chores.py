@@ -108,7 +108,7 @@ def test_a_forced_deletion_that_wakes_no_pod_is_stored_before_a_restart():
 
     history = play(Plan((ev.NodeSet("n0", 4, has_dra=True),), (ev.QueueSet("a", 4),), (slow,), steps, rest_seconds=500))
 
-    assert [time for time, one in history if isinstance(one, ev.Bound)] == [0, 340]
+    assert [time for time, one in history if isinstance(one, ev.Bound)] == [0, 345]
 
 
 def test_no_nodes_are_planned_again_and_again_for_a_pod_that_awaits_a_forced_deletion():
@@ -119,7 +119,7 @@ def test_no_nodes_are_planned_again_and_again_for_a_pod_that_awaits_a_forced_del
         Plan((ev.NodeSet("n0", 4, has_dra=True),), (ev.QueueSet("a", 4),), (slow,), steps, machines=1), worlds.add
     )
 
-    assert [(time, one.node) for time, one in history if isinstance(one, ev.Bound)] == [(0, "n0"), (340, "n0")]
+    assert [(time, one.node) for time, one in history if isinstance(one, ev.Bound)] == [(0, "n0"), (345, "n0")]
     assert sum(what == "a plan of nodes" for _, what in worlds.pop().work) <= 5
 
 

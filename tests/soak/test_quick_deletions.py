@@ -154,7 +154,7 @@ def test_a_forced_deletion_has_its_cool_down_if_the_watch_of_pods_missed_the_sta
         site.delete("p")
         await asyncio.sleep(8)
         assert site.bound() == (set() if has_run else {"q"})
-        await site.binds("q", within=30)
+        await site.binds("q", within=35)
 
     ChurnSite().run(story)
 

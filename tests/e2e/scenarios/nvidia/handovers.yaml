@@ -37,7 +37,6 @@ steps:
   - pod: {old: {status: {phase: Running}}}
   - delete: {old: null}
   - event: {old: Killing}
-  - sleep: 8
   - delete: {old: 0}
   - pods: {next: {containers: [{name: main, resources: *card}]}}
   - pending: {next: /old was deleted while its containers were running}

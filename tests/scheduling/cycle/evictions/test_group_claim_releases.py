@@ -81,7 +81,7 @@ def test_a_promised_member_keeps_the_claim() -> None:
 def test_a_force_deleted_member_keeps_the_claim_for_its_cool_down(pod: Json, node: str) -> None:
     world = started(old=RUNNING, new=pod)
     world.drop(Pod, "old")
-    world.run(29)
+    world.run(34)
     assert not world.releases
     world.run(1)
     world.finish_releases()

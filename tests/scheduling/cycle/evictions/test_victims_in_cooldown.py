@@ -37,7 +37,7 @@ def test_nobody_is_evicted_for_a_job_that_fits_after_a_cool_down(restarts):
     world.run(1)
     assert "not needed" in world.says["h"]
 
-    world.run(30)
+    world.run(35)
 
     assert (world.placed, world.victims) == ({"h": "a"}, [])
 
@@ -65,6 +65,6 @@ def test_a_job_whose_victim_is_deleted_by_force_keeps_its_promise(restarts):
     world.run(10)
     assert (list(world.requests), world.placed) == (["h"], {})
 
-    world.run(20)
+    world.run(25)
 
     assert (world.placed, world.victims, world.in_vain) == ({"h": "a"}, [victim], 0)

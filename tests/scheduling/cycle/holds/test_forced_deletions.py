@@ -137,7 +137,7 @@ def with_grace(events, seconds):
 
 
 @pytest.mark.parametrize("case", FORCED)
-@pytest.mark.parametrize(("grace", "held"), [(0, SECONDS), (240, 240), (2**62, 86_400)])
+@pytest.mark.parametrize(("grace", "held"), [(0, SECONDS), (45, 50), (240, 245), (2**62, 86_400)])
 def test_the_device_is_held_for_a_grace_period_that_is_longer_than_the_cooldown(case, grace, held):
     world = after(with_grace(FORCED[case], grace))
 

@@ -12,7 +12,7 @@ NON_PREEMPTIBLE = 100
 """With queues, jobs of this priority and above are never victims, except of system pods."""
 OLD_SECONDS = 28 * 86_400.0
 """A pod that declares no run time and has run for so long cannot be expected to end."""
-COOLDOWN_SECONDS = 30.0
+COOLDOWN_SECONDS, KILL_SECONDS = 30.0, 5.0
 EDIT_SECONDS = 1.0
 """So long an edit may take to reach the scheduler. Pods that were waiting before it may start by the old minimum."""
 
@@ -250,7 +250,7 @@ class Books:
                 self._leave(self.pods[event.pod])
             case ev.Forced():
                 pod = self.pods[event.pod]
-                end = self.now + max(pod.gang.workload.grace, COOLDOWN_SECONDS)
+                end = self.now + max(pod.gang.workload.grace + KILL_SECONDS, COOLDOWN_SECONDS)
                 self.cools_until[pod.node] = max(self.cools_until.get(pod.node, end), end)
             case ev.Gone():
                 pod = self.pods.pop(event.pod)
