@@ -38,6 +38,18 @@ lives:
     service: low
     nodes: {a1: 1}
     steps: [{pods: {low: {}}, running: {low: 1}}, {drain: [a1]}]
+  # The PodGroup that only relays a RayJob's labels has no spec.
+  too-few:
+    nodes: {a1: 1}
+    steps:
+      - create:
+          ray:
+            kind: RayJob
+            spec:
+              submissionMode: InteractiveMode
+              rayClusterSpec: {headGroupSpec: {rayStartParams: {}, template: !pod {part: low}}}
+        running: {low: 1}
+      - {running: {low: 2}, patience: 1}
   unadmitted:
     nodes: {a1: 1}
     steps:
@@ -73,11 +85,16 @@ def reports(cluster):
         ("started", "step 1: low was bound, though no pod of low is to run"),
         ("crowded", "step 1: intruder was bound to crowded-a1, which has no GPU for it"),
         ("down", "step 2: low fell to 0 ready replicas"),
+        ("too-few", "step 2: running: {'low': 1} instead of {'low': 2}"),
         ("unadmitted", "step 2: Workload low is not Admitted; low lacks the marks of an admission by team"),
     ],
 )
 def test_a_life_fails_for_what_it_does_not_expect(reports, life, fault):
     assert reports[life].startswith(f"{life}, {fault}")
+
+
+def test_a_report_shows_a_pod_group_without_a_spec(reports):
+    assert '"spec":null' in reports["too-few"]
 
 
 def listeners():

@@ -26,7 +26,11 @@ def _lines(api: ApiClient, namespace: str) -> Iterator[str]:
                 yield f"Pod {pod['metadata']['name']}: {one.get('reason')}: {one.get('message')}"
     for group in api.items(POD_GROUPS, namespace=namespace):
         conditions = group.get("status", {}).get("conditions")
-        shown = {"annotations": group["metadata"].get("annotations"), "spec": group["spec"], "conditions": conditions}
+        shown = {
+            "annotations": group["metadata"].get("annotations"),
+            "spec": group.get("spec"),
+            "conditions": conditions,
+        }
         yield f"PodGroup {group['metadata']['name']}: {orjson.dumps(shown).decode()}"
     for request in api.items(BIND_REQUESTS, namespace=namespace):
         if phase_of(request) != "Succeeded":
