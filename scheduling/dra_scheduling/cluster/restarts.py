@@ -7,7 +7,6 @@ at the price of a node.
 
 from collections.abc import Iterable, Sequence
 from enum import Enum
-from functools import partial
 from math import inf
 
 from msgspec.structs import replace
@@ -19,7 +18,7 @@ from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.run_times import last_end, work_since
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import DEFAULT_GRACE_SECONDS, Pod, Rank
+from dra_scheduling.model.pods import DEFAULT_GRACE_SECONDS, Pod
 
 RESTART_SECONDS = 1_800
 """What even a pod loses that has just started: it is stopped, waits, starts again, and loads its data."""
@@ -91,12 +90,7 @@ def is_bounded_by_queue(cluster: Cluster, pod: Pod) -> bool:
 def waiting_under_ceilings(cluster: Cluster) -> list[Pod]:
     """Return the pending pods that could take the quota or limit that an evicted pod frees, in their order."""
     pending = filter(cluster.is_pending, cluster.placements.unbound.values()) if cluster.queues else ()
-    return sorted(filter(cluster.limits.has_ceiling, pending), key=partial(_turn, cluster.jobs))
-
-
-def _turn(jobs: JobIndex, pod: Pod) -> Rank:
-    """Return a pending pod's place in its queue. Its job may have a priority that its spec lacks."""
-    return -jobs.job_of(pod).priority, jobs.queued_at(pod), pod.metadata.namespace, pod.metadata.name
+    return sorted(filter(cluster.limits.has_ceiling, pending), key=cluster.jobs.rank_in_line)
 
 
 def _ahead_of(cluster: Cluster, pods: Sequence[Pod], waiting: Iterable[Pod]) -> list[Pod]:
@@ -106,14 +100,14 @@ def _ahead_of(cluster: Cluster, pods: Sequence[Pod], waiting: Iterable[Pod]) -> 
     """
     jobs, tree = cluster.jobs, cluster.queues
     created = (replace(pod, metadata=replace(pod.metadata, creation_timestamp=EVICTED_AT)) for pod in pods)
-    last = max(_turn(jobs, as_unplaced(pod)) for pod in created)
+    last = max(jobs.rank_in_line(as_unplaced(pod)) for pod in created)
     leaves = {jobs.job_of(pod).queue for pod in pods}
     shared = {queue for leaf in leaves for queue in tree.path(leaf)}
     services = {pod.metadata.controller for pod in pods if jobs.is_stateless(pod)} - {None}
 
     def is_ahead(pod: Pod) -> bool:
         queue = jobs.job_of(pod).queue
-        return _turn(jobs, pod) < last if leaves == {queue} else not shared.isdisjoint(tree.path(queue))
+        return jobs.rank_in_line(pod) < last if leaves == {queue} else not shared.isdisjoint(tree.path(queue))
 
     return [pod for pod in waiting if pod.metadata.controller not in services and is_ahead(pod)]
 

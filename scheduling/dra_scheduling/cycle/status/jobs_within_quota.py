@@ -141,6 +141,6 @@ def _may_have_any(cluster: Cluster, queue: str) -> bool:
 
 def _of_queue(cluster: Cluster, line: list[tuple[Job, Pod]]) -> Iterator[JobWithinQuota]:
     firsts: dict[JobKey, Pod] = {}
-    for job, pod in sorted(line, key=lambda one: (-one[0].priority, cluster.jobs.rank_in_line(one[1]))):
+    for job, pod in sorted(line, key=lambda entry: cluster.jobs.rank_in_line(entry[1])):
         firsts.setdefault(job.key, pod)
     return filter(None, (within_quota(cluster, pod) for pod in islice(firsts.values(), MOST_EXAMINED)))

@@ -75,8 +75,12 @@ class PodWorkloads(JobLookup):
         return gang.created if gang and is_kept else own
 
     def rank_in_line(self, pod: Pod) -> Rank:
-        """Return the pod's `rank` with the time at which it was queued."""
-        return -pod.spec.priority, self.queued_at(pod), pod.metadata.namespace, pod.metadata.name
+        """Return a pending pod's place in its queue. Its job may have a priority that its spec lacks."""
+        return -self.job_of(pod).priority, self.queued_at(pod), pod.metadata.namespace, pod.metadata.name
+
+    def is_behind_guest(self, pod: Pod, guest: Pod) -> bool:
+        """Whether the guest has the better rank. Only specs count: a guest does not get the default class of jobs."""
+        return guest.rank < (-pod.spec.priority, self.queued_at(pod), *pod.key)
 
     def _has_strangers(self, job: BatchJob) -> bool:
         """Whether more living pods name the Job as their owner than it runs at once. Any pod can name it."""

@@ -181,6 +181,17 @@ a guest beyond the remainder starts after a later job within quota:
   reserve_after: -1
   starts: {guest: 3, a: 1}
 
+the default class of a job does not put it before an older guest:
+  nodes: {n: {gpus: 1}}
+  quotas: {q: 0}
+  priorities: {train: 50}
+  pods:
+    run: {gpus: 1, runs: n, hours: 1, queue: q}
+    guest: {gpus: 1, hours: 1, waited: 2, metadata: {annotations: {dra-scheduler.dev/guest: "true"}}}
+    a: {gpus: 1, hours: 2, queue: q, waited: 1}
+  reserve_after: -1
+  starts: {guest: 1, a: 2}
+
 the surplus of a gang takes room too:
   nodes: {n: {gpus: 3}}
   groups: {g: {min: 2}}
