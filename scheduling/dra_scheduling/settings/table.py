@@ -134,8 +134,8 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     cooldown_seconds: Annotated[
         float,
         duration(
-            "Hold the devices of a force-deleted pod for this long, or for its grace period if that is longer. After "
-            "any release, prefer other equivalent devices for this long. off or 0: neither.",
+            "Hold the devices of a force-deleted pod for this long, or for its grace period and five seconds if "
+            "that is longer. After any release, prefer other equivalent devices for this long. off or 0: neither.",
             0,
             3_600,
             off=0,

@@ -128,6 +128,11 @@ def has(pods: list[Member], minimum) -> bool:
     return all(counts[part] >= count for part, count in minimum.items())
 
 
+def hold_seconds(grace: float, cooldown: float = COOLDOWN_SECONDS) -> float:
+    """How long the manual keeps the devices of a pod that was deleted by force."""
+    return max(grace + KILL_SECONDS, cooldown)
+
+
 def card(device: str) -> str:
     """Return the GPU that a device is, or is a partition of."""
     return device.partition("-mig-")[0]
@@ -250,7 +255,7 @@ class Books:
                 self._leave(self.pods[event.pod])
             case ev.Forced():
                 pod = self.pods[event.pod]
-                end = self.now + max(pod.gang.workload.grace + KILL_SECONDS, COOLDOWN_SECONDS)
+                end = self.now + hold_seconds(pod.gang.workload.grace)
                 self.cools_until[pod.node] = max(self.cools_until.get(pod.node, end), end)
             case ev.Gone():
                 pod = self.pods.pop(event.pod)

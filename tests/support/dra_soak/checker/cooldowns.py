@@ -5,12 +5,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Member, card, loads
+from dra_histories.checker.books import Member, card, hold_seconds, loads
 from dra_soak.checker.trouble import Trouble
 from dra_soak.plans import LONGEST_SKEW
 from dra_soak.stored import is_binding
-
-COOLDOWN_SECONDS = 30
 
 
 @dataclass
@@ -38,7 +36,7 @@ class CooldownJudge:
             self._started_at.setdefault(meta["uid"], now)
         elif new is None and _runs(old) and pod.devices:
             self._counts["cool-downs"] += 1
-            seconds = self._seconds and max(self._seconds, old["spec"]["terminationGracePeriodSeconds"])
+            seconds = self._seconds and hold_seconds(old["spec"]["terminationGracePeriodSeconds"], self._seconds)
             self._vanished[meta["uid"]] = Vanished(pod, self._started_at[meta["uid"]], now, now + seconds)
         if is_binding(old, new) and not pod.gang.workload.is_rivals:
             yield from self._bound(pod)

@@ -6,7 +6,7 @@ from functools import partial
 
 from dra_histories.checker import events as ev
 from dra_histories.checker import invariants
-from dra_histories.checker.books import Gang
+from dra_histories.checker.books import COOLDOWN_SECONDS, Gang
 from dra_histories.checker.cards import Cards
 from dra_histories.checker.launches import Launches
 from dra_histories.checker.maintenance import Maintenance
@@ -15,7 +15,7 @@ from dra_histories.checker.waits import PATIENCE
 from dra_soak.checker.admissions import AdmissionJudge
 from dra_soak.checker.autoscaling import excess_demand, wrong_marks
 from dra_soak.checker.bounded_waits import BLOCKED, PAID, BoundedWaits
-from dra_soak.checker.cooldowns import COOLDOWN_SECONDS, CooldownJudge
+from dra_soak.checker.cooldowns import CooldownJudge
 from dra_soak.checker.daily_hours import DailyHoursJudge
 from dra_soak.checker.idle_pods import IdleJudge
 from dra_soak.checker.kueue_fractions import FractionJudge
