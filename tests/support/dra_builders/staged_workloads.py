@@ -5,6 +5,7 @@ Each function yields the workload, the objects between it and its pods, and all 
 
 from hashlib import sha256
 
+from dra_builders.foreign_jobs import admitted_as, kueue_workload
 from dra_builders.gpu_worlds import GPU_CLASS, GPU_NAME
 from dra_builders.shorthand import merged
 from dra_builders.worlds import made
@@ -125,12 +126,21 @@ def mpi_job(name, said):
 
 
 def ray_job(name, said):
-    """The submitter is created when the head and `size` workers run, of which the gang needs `least`."""
+    """The submitter is created when the head and `size` workers run, of which the gang needs `least`.
+
+    Under `kueue`, the templates and pods have the marks of a Workload with the RayJob's name.
+    """
     head, worker, submitter = (_template(said, role) for role in ("head", "workers", "submitter"))
+    if said.get("kueue"):
+        pod_sets = {"head": head, "gpu": worker, "submitter": submitter}
+        head, worker, submitter = (own | {"metadata": admitted_as(name, key)} for key, own in pod_sets.items())
     size = said.get("size", 1)
     group = {"groupName": "gpu", "replicas": size, "minReplicas": said.get("least", size), "template": worker}
     spec = {"submitterPodTemplate": submitter} | said.get("fields", {})
     yield (top := _workload("ray.io/v1", "RayJob", name, spec, said, said.get("annotations", {})))
+    if said.get("kueue"):
+        admission = kueue_workload(name, {"head": 1, "gpu": size, "submitter": 1})
+        yield admission | {"metadata": _made("v1", "Workload", name, {}, top)["metadata"]}
     spec = {"headGroupSpec": {"template": head}, "workerGroupSpecs": [group]}
     yield (cluster := _made("ray.io/v1", "RayCluster", name, spec, top))
     yield _pod(f"{name}-head", head, cluster, {"ray.io/group": "headgroup"}, {})
@@ -186,6 +196,7 @@ def _workload(api_version, kind, name, spec, said, notes):
 
 def _pod(name, template, owner, labels, notes):
     pod = _made("v1", "Pod", name, template["spec"], owner, labels=labels, annotations=notes)
+    pod = merged(pod, {"metadata": template["metadata"]}) if "labels" in template.get("metadata", ()) else pod
     entries = template["spec"]["resourceClaims"]
     names = [
         {"name": one["name"], "resourceClaimName": f"{name}-{one['resourceClaimTemplateName']}"} for one in entries

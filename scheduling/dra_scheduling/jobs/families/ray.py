@@ -71,7 +71,7 @@ class Ray(family.WorkloadFamily):
             parts.append(
                 DescribedPart(name, running_minimum=running, hosts=max(hosts, 1), replicas=replicas, most_pods=most)
             )
-        if given.owners and (submitter := _submitter(given.owners[0], given.workload)):
+        if given.owners and (submitter := _submitter(given.owners[0])):
             groups.append(SubGroup(SUBMITTER, "", 0))
             parts.append(submitter)
         owner = given.workload.metadata.controller
@@ -105,14 +105,12 @@ class Ray(family.WorkloadFamily):
         return family.Replica(service, family.WHOLE if is_head else name, cluster.name), hosts
 
 
-def _submitter(job: CustomWorkload, cluster: CustomWorkload) -> DescribedPart | None:
-    """Return the pod that KubeRay creates once all of the cluster runs, unless another system finds room for it."""
+def _submitter(job: CustomWorkload) -> DescribedPart | None:
+    """Return the pod that KubeRay creates once all of the cluster runs. Only the scheduler knows whether it is ours."""
     spec, state = job.spec, job.status.job_deployment_status
     if job.kind != RAY_JOB.kind or spec.submission_mode not in SUBMITTING_MODES or state not in _SUBMITTING_STATES:
         return None
-    template = family.carried(spec.submitter_pod_template or _DEFAULT_SUBMITTER)
-    head = cluster.spec.head_group_spec.template
-    if not template or template.spec.scheduler_name != head.spec.scheduler_name or family.is_for_kueue(head.metadata):
+    if not (template := family.carried(spec.submitter_pod_template or _DEFAULT_SUBMITTER)):
         return None
     return DescribedPart(SUBMITTER, after_ready=(RAY_HEAD,), template=template, helper_of=job.metadata.name)
 

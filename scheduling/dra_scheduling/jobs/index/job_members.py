@@ -29,6 +29,7 @@ class JobMembers(JobLookup):
 
     device_rank: Callable[[Pod], DeviceRank]
     first_replicas: FirstReplicas
+    makes_ours: Callable[[Pod], bool]
     _tallies: dict[JobKey, MemberTally]
     _guests: dict[JobKey, set[ObjectKey]]
 
@@ -127,7 +128,11 @@ class JobMembers(JobLookup):
 
     def later_members(self, job: Job) -> Sequence[LaterMembers]:
         """Return the pods that the controller creates only once a leader is placed or ready."""
-        return self.kueue.later_members(job.key, self._lifecycles.later_members(job.key, self._placements.pods))
+        later = self._lifecycles.later_members(job.key, self._placements.pods)
+        if later and (stages := self._lifecycles.described(job.key)) and (helper := stages.helper):
+            # Another scheduler would not see the place that is held for its pod.
+            later = [part for part in later if part.leaf != helper.name or self.makes_ours(part.template)]
+        return self.kueue.later_members(job.key, later)
 
     def starting_leaves(self, key: JobKey) -> set[str]:
         """Return the leaves whose pods follow the group's leader, and have yet to be created or bound."""

@@ -429,9 +429,36 @@ a submitter need not be in the rack of its cluster:
     cluster: {creates: [one-*], binds: 4 one-*@b*, held: {a1: 1}}
     submitter: {creates: [submitter-one], binds: submitter-one@a1, held: {}}
 
+room is kept for a submitter that is ours only by its namespace:
+  world: {nodes: {n1: {gpus: 5}}}
+  workloads:
+    one: &by-namespace {kind: rayjob, submitter: {spec: {schedulerName: default-scheduler}}}
+    two: *by-namespace
+  steps:
+    clusters: {opts_in: true, creates: [one-*, two-*], binds: 2 one-*, held: {n1: 1}, waits: {two-*: not created yet}}
+    submitter: {creates: [submitter-one], admitted: *opted-in, binds: submitter-one@n1, held: {}}
+
+room is kept for a submitter whose head is ours only by its namespace:
+  world: {nodes: {n1: {gpus: 3}}}
+  workloads: {one: {kind: rayjob, head: {spec: {schedulerName: default-scheduler}}}}
+  steps:
+    cluster: {opts_in: true, creates: [one-*], admitted: *opted-in, binds: 2 one-*, held: {n1: 1}}
+    stranger: {pods: {stranger: {}}, waits: {stranger: ''}}
+    submitter: {creates: [submitter-one], binds: submitter-one@n1, held: {}}
+
+Kueue admits more than the nodes hold, and a submitter still finds room:
+  world: {nodes: {n1: {gpus: 5}}}
+  workloads: {one: {kind: rayjob, kueue: true}, two: {kind: rayjob, kueue: true}}
+  steps:
+    clusters: {creates: [one-*, two-*], binds: 2 one-*, held: {n1: 1}, waits: {two-*: not created yet}}
+    strangers get only the rest: {pods: {stranger: {count: 3}}, binds: 2 stranger-*}
+    submitter: {creates: [submitter-one], binds: submitter-one@n1, held: {}}
+    its retry has the same room: {removes: [Pod/submitter-one], held: {n1: 1}}
+
 no room is kept for a submitter that does not come, or is another scheduler's:
-  world: {nodes: {n1: {gpus: 4}}}
+  world: {nodes: {n1: {gpus: 6}}}
   workloads:
     one: {kind: rayjob, fields: {submissionMode: HTTPMode}}
     two: {kind: rayjob, submitter: {spec: {schedulerName: other}}}
-  steps: {clusters: {creates: [one-*, two-*], binds: '2 one-*, 2 two-*', held: {}}}
+    three: *by-namespace
+  steps: {clusters: {creates: [one-*, two-*, three-*], binds: '2 one-*, 2 two-*, 2 three-*', held: {}}}

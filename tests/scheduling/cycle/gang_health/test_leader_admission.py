@@ -86,6 +86,8 @@ class Run:
                 if is_custom_workload(one):
                     add_workload(self.grouper, one)
                     self.workloads.append(one)
+                elif one["kind"] == "Workload":
+                    self.played.api.put(read(one))
                 else:
                     self.to_come[one["metadata"]["uid"]] = one
 
