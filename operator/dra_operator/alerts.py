@@ -48,6 +48,13 @@ ALERTS = (
         summary="NodeClaims have waited in vain: {{ $labels.awaited }}. dra doctor and their Events say more.",
     ),
     Alert(
+        name="DraSchedulerPodsDoNotStart",
+        condition="max(%unstarted_pods) > 0",
+        minutes=5,
+        severity="warning",
+        summary="kubelet does not start pods that were bound long ago. dra doctor names them and their nodes.",
+    ),
+    Alert(
         name="DraSchedulerQuotaNotKept",
         condition='max by (queue, cause) (%queue_waiting_within_quota{cause!="QueuePaused"}) > 0',
         minutes=10,

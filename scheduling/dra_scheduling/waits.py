@@ -47,6 +47,7 @@ class WaitKind(StrEnum):
     CLAIM_CONTROLLER = "ClaimController"
     OWN_OBJECTS = "OwnObjects"
     KUBELET = "Kubelet"
+    CONTAINERS = "Containers"
 
     @property
     def rule(self) -> WaitRule:
@@ -265,8 +266,17 @@ WAITS: dict[WaitKind, WaitRule] = {
     ),
     WaitKind.KUBELET: WaitRule(
         _POD,
-        "kubelet and the drivers to start it, once it is bound",
-        "A large image looks the same as a hung node, and only an eviction would end the wait. "
+        "kubelet and the drivers to set up its volumes, devices and network",
+        "It gets the Event `PodNotStarted`, and new pods try its node last. It is evicted only "
+        "[if that does no harm](gpu-health-rules.md#pods-that-kubelet-does-not-start), and otherwise waits on.",
+        1_800.0,
+        "from its Binding, or the loss of its sandbox",
+        remedy="read its Events with `kubectl describe pod`. If the node is at fault, drain it",
+    ),
+    WaitKind.CONTAINERS: WaitRule(
+        _POD,
+        "its images to be pulled, and its containers to get ready",
+        "A large image looks the same as a hung pull, and an eviction would begin it again. "
         "`DRA_READY_SECONDS` sets a deadline for gangs, and Kubernetes evicts the pods of a dead node.",
     ),
 }

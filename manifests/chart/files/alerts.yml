@@ -23,6 +23,13 @@ groups:
       severity: warning
     annotations:
       summary: 'NodeClaims have waited in vain: {{ $labels.awaited }}. dra doctor and their Events say more.'
+  - alert: DraSchedulerPodsDoNotStart
+    expr: max(dra_scheduler_unstarted_pods) > 0
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: kubelet does not start pods that were bound long ago. dra doctor names them and their nodes.
   - alert: DraSchedulerQuotaNotKept
     expr: max by (queue, cause) (dra_scheduler_queue_waiting_within_quota{cause!="QueuePaused"}) > 0
     for: 10m

@@ -32,7 +32,7 @@ REASONS = {
     events.UNREADY_EVICTED: EvictionCause.NEVER_READY,
     events.FAULTY_EVICTED: EvictionCause.DEVICE_FAULT,
     events.COLLIDING_EVICTED: EvictionCause.COLLISION,
-    **{one.value: one for one in (EvictionCause.GANG_MOVED, EvictionCause.QUEUE_DRAINED)},
+    **{one.value: one for one in (EvictionCause.GANG_MOVED, EvictionCause.QUEUE_DRAINED, EvictionCause.NEVER_STARTED)},
 }
 """By the reason of an Event, that of the eviction unless the message names another."""
 BY_CONDITION, BY_PROMISE, BY_EVENT, BY_RECORD = range(4)

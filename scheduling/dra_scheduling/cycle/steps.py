@@ -145,6 +145,12 @@ def evict_idle_leaders(loop: Wiring, cycle: Cycle) -> None:
         cycle.decisions = Decisions(stale=cycle.decisions.stale + loop.idle.decide())
 
 
+@_step(lambda loop, cycle: loop.starts.is_due(cycle.now), adds=True)
+def evict_unstarted_pods(loop: Wiring, cycle: Cycle) -> None:
+    """Report the bound pods that kubelet has not started in time, and evict one for which that does no harm."""
+    cycle.decisions = Decisions(stale=(*cycle.decisions.stale, *loop.starts.decide(cycle.now)))
+
+
 @_step(lambda loop, cycle: loop.drains.is_due(cycle.now))
 def drain_queues(loop: Wiring, cycle: Cycle) -> None:
     """Evict the jobs of queues with the `stopPolicy` HoldAndDrain."""

@@ -18,6 +18,7 @@ class EvictionCause(StrEnum):
     IDLE = "Idle"
     STALE = "Stale"
     NEVER_READY = "NeverReady"
+    NEVER_STARTED = "NeverStarted"
     GANG_MOVED = "GangMoved"
     DEVICE_FAULT = "DeviceFault"
     COLLISION = "Collision"
@@ -43,6 +44,7 @@ MEANINGS: dict[str, str] = {
     ),
     EvictionCause.STALE: "Its gang lacked a member for too long.",
     EvictionCause.NEVER_READY: "Its gang never got ready.",
+    EvictionCause.NEVER_STARTED: "Its node did not start it, and another node had room.",
     EvictionCause.GANG_MOVED: "A release before 0.30.0 moved its gang, to replace a lost member.",
     EvictionCause.DEVICE_FAULT: "Its device or node failed.",
     EvictionCause.COLLISION: "Another scheduler gave out the same room.",
@@ -64,6 +66,7 @@ WITHIN_QUOTA = (
     EvictionCause.COLLISION,
     EvictionCause.STALE,
     EvictionCause.NEVER_READY,
+    EvictionCause.NEVER_STARTED,
 )
 """The only causes for which a running job loses work while its queue and all ancestors are within their quotas."""
 

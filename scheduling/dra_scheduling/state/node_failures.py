@@ -1,4 +1,4 @@
-"""What follows when a pod has failed on a node: its bind has failed, or kubelet has rejected it.
+"""What follows when a pod has failed on a node: its bind has failed, or kubelet has rejected it or does not start it.
 
 Such a failure leaves no trace that a rule could read, and ties between nodes are broken by name. Without this, the pod
 or its replacement would return to the same node for ever. There are four answers, whatever has failed:
@@ -8,7 +8,8 @@ or its replacement would return to the same node for ever. There are four answer
 3. While the job itself may be the cause, it gets no new node, and evicts nobody (`cluster/failed_nodes`).
 4. Until a pod has started there again, no other node is removed on the strength of its room.
 
-`kubelet_rejections` and `failed_binds` count the failures, and say whom they concern.
+`kubelet_rejections` and `failed_binds` count the failures, and say whom they concern. For `unstarted_pods`
+there are only the first and the last answer, since the cause is often the pod's own.
 """
 
 from collections.abc import Callable
@@ -23,13 +24,14 @@ from dra_scheduling.state.cluster_clock import ClusterClock
 from dra_scheduling.state.failed_binds import MOST_REMEMBERED, FailedBind, FailedBinds
 from dra_scheduling.state.kubelet_rejections import Avoidance, KubeletRejections
 from dra_scheduling.state.node_state import charge_of
+from dra_scheduling.state.unstarted_pods import UnstartedPod, UnstartedPods
 
 MAY_BE_REJECTED = "another kubelet may reject it too"
 MAY_FAIL_AGAIN = "its bind may fail on another node too"
 
 
 class FailedNode(NamedTuple):
-    """The last failure on a node. Without a `fault`, it is kubelet's rejection."""
+    """The last failure on a node. Without a `fault`, it is kubelet's."""
 
     time: float
     node: str
@@ -58,6 +60,7 @@ class NodeFailures:
         self._pod_named, self._gang_of = pod_named, gang_of
         self.rejections = KubeletRejections(clock)
         self.binds = FailedBinds(clock, self._is_waiting)
+        self.unstarted = UnstartedPods()
         self.has_any = False
         """False only if there are no failures. Every pod asks, so it is no method."""
         self.doubts: dict[str, NodeDoubt] = {}
@@ -75,6 +78,17 @@ class NodeFailures:
         self._doubt(failed.node, failed.last, of_devices=failed.fault is BindFault.DEVICES)
         self.has_any = True
 
+    def add_unstarted(self, pod: Pod, deadline: float) -> None:
+        """Take note that kubelet has not started the pod by its deadline."""
+        self.unstarted.overdue[pod.key] = UnstartedPod(pod.key, pod.spec.node_name, controller_name(pod), deadline)
+        self._doubt(pod.spec.node_name, deadline, of_devices=pod.has_claims)
+        self.unstarted_changed()
+
+    def unstarted_changed(self) -> None:
+        """Take note that `unstarted` was given other pods."""
+        self.unstarted.is_outdated = True
+        self.recount()
+
     def bound(self, pod: Pod) -> None:
         """Take note that the pod has its node."""
         if self.binds:
@@ -90,19 +104,20 @@ class NodeFailures:
 
     def recount(self) -> None:
         """Take note that `rejections` or `binds` were given other failures."""
-        self.has_any = bool(self.rejections or self.binds)
+        self.has_any = bool(self.rejections or self.binds or self.unstarted)
 
     def job_of(self, pod: Pod) -> str:
         """Return the `job` of the pod's failed binds. It is a name, so that it holds for a replacement."""
         return self._gang_of(pod) or _lone_job(pod)
 
     def failed_nodes(self, pod: Pod) -> list[FailedNode]:
-        """Return the nodes on which the pod, its gang or its controller's pods have failed, oldest failure first."""
+        """Return the nodes on which the pod or others like it have failed, oldest failure first."""
         # After a restart, a member's failure may be seen before its gang.
         names = dict.fromkeys((self.job_of(pod), _lone_job(pod), controller_name(pod)))
         binds = (one for name in names for one in self.binds.latest(name))
         found = [FailedNode(one.last, one.node, one.fault, one.devices) for one in binds]
         found += [FailedNode(time, node) for node, time in self.rejections.latest(pod).items()]
+        found += [FailedNode(time, node) for node, time in self.unstarted.tried_last_in(pod.metadata.namespace).items()]
         by_node = {one.node: one for one in sorted(found, key=lambda one: one.time)}
         return sorted(by_node.values(), key=lambda one: (one.time, one.node))[-MOST_REMEMBERED:]
 

@@ -11,10 +11,14 @@ from functools import cached_property
 import msgspec
 from msgspec.structs import replace
 
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.collisions import Collision, Contested
 from dra_scheduling.cluster.missing_nodes import MissingNodes
-from dra_scheduling.cluster.restarts import REFUSED_BY_QUEUE, queue_refusals
+from dra_scheduling.cluster.pod_placement import NodeHints, decide_pod
+from dra_scheduling.cluster.restarts import REFUSED_BY_QUEUE, lost_pods, queue_refusals
+from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.gangs.foreign_members import is_shared
@@ -25,6 +29,9 @@ from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
 from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.eviction_causes import EvictionDetail
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.state.node_failures import controller_name
+from dra_scheduling.state.unstarted_pods import may_be_pulling, start_deadline
 from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
@@ -85,6 +92,12 @@ class Drained(msgspec.Struct, frozen=True):
     under_way: Sequence[Pod] = ()
 
 
+class NeverStarted(msgspec.Struct, frozen=True):
+    """A bound pod that its kubelet has not started in time."""
+
+    pod: Pod
+
+
 class OwnerLosses:
     """The pods that their controllers lose and may not have counted yet, in one state of the cluster."""
 
@@ -117,7 +130,7 @@ class GivingWay(msgspec.Struct, frozen=True):
     losses: OwnerLosses
 
 
-Eviction = ForJob | Stranded | OnFaultyDevice | GivingWay | Drained
+Eviction = ForJob | Stranded | OnFaultyDevice | GivingWay | Drained | NeverStarted
 
 
 def eviction_refusal(cluster: Cluster, eviction: Eviction, settings: EvictionSettings, now: float) -> str:
@@ -129,15 +142,21 @@ def eviction_obstacle(cluster: Cluster, eviction: Eviction, settings: EvictionSe
     """Return the same, but a mass fault as a value."""
     if settings.mode is EvictionMode.OFF:
         return IS_OFF
-    if isinstance(eviction, OnFaultyDevice):
-        return next(_of_faulty(cluster, eviction, settings, now), "")
-    if isinstance(eviction, GivingWay):
-        return next(_of_colliding(cluster, eviction, settings, now), "")
-    if isinstance(eviction, Drained):
-        return next(_of_drained(cluster, eviction, settings), "")
-    if isinstance(eviction, Stranded):
-        return next(_of_stranded(cluster, eviction, settings, now), "")
-    return why if isinstance(why := permitted_victims(cluster, eviction, settings, now), str) else ""
+    objections: Iterator[str | MassFault]
+    match eviction:
+        case OnFaultyDevice():
+            objections = _of_faulty(cluster, eviction, settings, now)
+        case GivingWay():
+            objections = _of_colliding(cluster, eviction, settings, now)
+        case Drained():
+            objections = _of_drained(cluster, eviction, settings)
+        case Stranded():
+            objections = _of_stranded(cluster, eviction, settings, now)
+        case NeverStarted():
+            objections = _of_unstarted(cluster, eviction.pod, settings, now)
+        case ForJob():
+            return why if isinstance(why := permitted_victims(cluster, eviction, settings, now), str) else ""
+    return next(objections, "")
 
 
 def permitted_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, now: float) -> Victims | str:
@@ -345,6 +364,59 @@ def _of_colliding(cluster: Cluster, eviction: GivingWay, settings: EvictionSetti
     if (retries := cluster.jobs.retries_left(pod)) < math.inf and eviction.losses.with_pod(pod) > retries:
         yield "its Job would fail"
     yield from _of_one_pod(cluster, pod, (), settings, now)
+
+
+def _of_unstarted(cluster: Cluster, pod: Pod, settings: EvictionSettings, now: float) -> Iterator[str]:
+    jobs, job = cluster.jobs, cluster.jobs.job_of(pod)
+    if pod.spec.scheduler_name not in cluster.scheduler_names:
+        yield FOREIGN
+    if pod.metadata.is_deleting:
+        yield "kubelet has yet to finish its deletion"
+    yield from _doubts_of_node(cluster, pod, now)
+    if job.is_gang or job.is_guest or job.admitted_by or left_behind(cluster, job, (pod,)):
+        yield "it belongs to a gang, or another program manages its job"
+    if job.key.kind != LONE_POD and any(member.has_started and not member.is_finished for member in jobs.members(job)):
+        yield "other pods of its job run"
+    if any(entry.resource_claim_name for entry in pod.spec.resource_claims) or jobs.kubernetes.claims_of(pod):
+        yield CLAIM_SHARED
+    if pod.metadata.controller is not None and jobs.retries_left(pod) < math.inf:
+        yield "its Job would count the eviction as a failure"
+    yield from (f"it {why}" for why in lost_pods(cluster, (pod,)).values())
+    yield from _of_one_pod(cluster, pod, (), settings, now)
+    if not _fits_elsewhere(cluster, pod):
+        yield "no other node has room for it"
+
+
+def _doubts_of_node(cluster: Cluster, pod: Pod, now: float) -> Iterator[str]:
+    """Yield why the pod may be making progress, or might fare no better on another node."""
+    state, unstarted, controller = (
+        cluster.nodes.get(pod.spec.node_name),
+        cluster.failures.unstarted,
+        controller_name(pod),
+    )
+    if now < start_deadline(pod):
+        yield "it is not overdue"
+    if state is None or state.node.ready is None or state.node.ready.status != "True":
+        yield "its node is not ready"
+    elif not pod.is_admitted:
+        yield "it may be running all the same"
+    elif may_be_pulling(state.node):
+        yield "a kubelet older than 1.36 says the same while it pulls an image"
+    if pod.has_storage:
+        yield "a volume may take that long, and would begin again"
+    if controller and unstarted.nodes_of(controller) - {pod.spec.node_name}:
+        yield "another node has not started its controller's pods either"
+    if (move := unstarted.moved.get(controller)) and move.evicted_at // 1 <= seconds_of(pod.bound_at):
+        yield "a pod of its controller was moved before"
+
+
+def _fits_elsewhere(cluster: Cluster, pod: Pod) -> bool:
+    """Whether the pod's replacement would get a node on which nothing like it has failed."""
+    failed = tuple(failure.node for failure in cluster.failures.failed_nodes(pod))
+    with cluster.statement() as trial:
+        trial.evict(pod, EvictedAs.GONE)
+        place, _ = decide_pod(cluster, trial.recreate(pod), SearchBudget(), NodeHints(failed=failed))
+    return isinstance(place, Assignment) and place.node not in {*failed, pod.spec.node_name}
 
 
 def _of_one_pod(

@@ -6,10 +6,11 @@ import yaml
 from dra_builders.karpenter import GPU, STUCK, their_claim
 from dra_builders.worlds import manifests
 from dra_cases.command import dra
-from dra_cli.commands.doctor.stranded_checks import failing_types, overdue_binds, overdue_nodeclaims
+from dra_cli.commands.doctor.stranded_checks import failing_types, overdue_binds, overdue_nodeclaims, overdue_starts
 from dra_operator.settings import Settings
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read, read_as
 
 JOINED = "2030-01-01T00:00:00Z"
@@ -70,3 +71,15 @@ def test_explain_says_what_the_new_node_of_a_pod_lacks():
     said = dra("explain", "pod", "p", "-f", "-", "-o", "table", text=yaml.safe_dump_all(manifests(world)))
 
     assert f'and is not set up: node n offers no "{GPU}" yet' in " ".join(said.out.split())
+
+
+@pytest.mark.parametrize(
+    ("scheduler", "minutes", "late"),
+    [("dra-scheduler", 30, [("a/p on n",)]), ("dra-scheduler", 29, []), ("default-scheduler", 30, [])],
+)
+def test_doctor_names_our_pods_that_kubelet_does_not_start(scheduler, minutes, late):
+    bound = {"type": "PodScheduled", "status": "True", "lastTransitionTime": JOINED}
+    spec = {"nodeName": "n", "schedulerName": scheduler}
+    pod = read_as(Pod, {"metadata": {"namespace": "a", "name": "p"}, "spec": spec, "status": {"conditions": [bound]}})
+
+    assert [found.details for found in overdue_starts([pod], SETTINGS, after(minutes))] == late

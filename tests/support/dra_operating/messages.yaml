@@ -361,6 +361,7 @@ evictions:
   Idle: "[Idle GPUs](../use/idle-gpus.md)"
   Stale: "[Lost members](../use/failures.md#when-a-gang-cannot-be-completed)"
   NeverReady: "[Unready gangs](../use/gangs.md#free-the-gpus-of-a-gang-that-never-gets-ready)"
+  NeverStarted: "[Unstarted pods](gpu-health-rules.md#pods-that-kubelet-does-not-start)"
   GangMoved: "[Repairs](../use/failures.md#repairs)"
   DeviceFault: "[Faults](../use/failures.md#evict-pods-from-faulty-devices)"
   Collision: "[Collisions](../operate/other-schedulers.md#resolve-a-collision)"
@@ -378,7 +379,8 @@ events:
     BindingConditionsPending, VolumeBindingPending: The pod has its node, and waits for a device to be attached or for a volume to be bound.
     YieldingToScheduler: The pod has its node, and waits for a pod of another scheduler that may be about to take the same room.
     BindFailed: The pod could not be bound to its node, and will be scheduled again.
-    Preempted, QueueDrained, StaleGangEvicted, UnreadyGangEvicted, FaultyPodEvicted, CollidingPodEvicted: The pod [was evicted](#why-a-pod-was-evicted).
+    PodNotStarted: kubelet has [not started](gpu-health-rules.md#pods-that-kubelet-does-not-start) the bound pod in time. The message says why it is not evicted.
+    Preempted, QueueDrained, NeverStarted, StaleGangEvicted, UnreadyGangEvicted, FaultyPodEvicted, CollidingPodEvicted: The pod [was evicted](#why-a-pod-was-evicted).
     DeviceTainted, DeviceUnhealthy, DeviceUnpublished, NodeFaulty: A device of the running pod, or its node, has a [fault](../use/failures.md). If the pod is not evicted for it, the message says why.
     SchedulerCollision: Two schedulers have [given out the same device or room](../operate/troubleshooting.md#separate-two-pods-that-have-one-device). The pods of both get this Event.
     FractionTemplateNotCreated: The ResourceClaimTemplate for the pod's fraction of a GPU could not be created. The message has the API server's answer.
@@ -428,7 +430,7 @@ conditions:
       NoUse: "True: none of its GPUs has been [in use](../use/idle-gpus.md) since `lastTransitionTime`."
       NoReading, NoData: "Unknown: Prometheus could not be read, or has no samples of one of its GPUs."
     dra-scheduler.dev/EvictionDecided:
-      Stale, NeverReady, DeviceFault, QueueDrained: The scheduler was about to evict it [for that cause](#why-a-pod-was-evicted).
+      Stale, NeverReady, NeverStarted, DeviceFault, QueueDrained: The scheduler was about to evict it [for that cause](#why-a-pod-was-evicted).
     dra-scheduler.dev/MixedSchedulers:
       MixedSchedulers, Resolved: Its Kubernetes PodGroup has pods of two schedulers, or no longer has.
     dra-scheduler.dev/BindRequestsRevoked:

@@ -19,6 +19,12 @@ def started(pod: dict, now: str, *, is_ready: bool = True, restarts: int = 0) ->
     return _status(pod, now, "Running", {"running": {"startedAt": now}}, is_ready=is_ready, restarts=restarts)
 
 
+def unprepared(pod: dict, now: str) -> dict:
+    """Return the status while a driver fails to prepare the pod's claims."""
+    status = _status(pod, now, "Pending", {"waiting": {"reason": "ContainerCreating"}})
+    return status | {"conditions": [_condition("PodReadyToStartContainers", now, holds=False), *status["conditions"]]}
+
+
 def gates_opened(pod: dict, now: str) -> dict:
     kinds = ["Ready", *(gate["conditionType"] for gate in pod["spec"]["readinessGates"])]
     return {"conditions": [_condition(kind, now, holds=True) for kind in kinds]}

@@ -1,4 +1,4 @@
-"""What is stranded: pods while no scheduler runs, and NodeClaims and BindRequests that wait beyond their time."""
+"""What is stranded: pods while no scheduler runs, and NodeClaims, BindRequests and bound pods that wait too long."""
 
 import time
 from collections.abc import Iterable, Iterator
@@ -17,13 +17,14 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME, Node
+from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME, Node, Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeClaimSituation, NodeSlices
 from dra_scheduling.nodeclaims.current_wait import overdue_wait
 from dra_scheduling.nodeclaims.launch_failures import in_offerings
 from dra_scheduling.provisioning.offering_backoff import DEEDS
+from dra_scheduling.state.unstarted_pods import start_deadline
 from dra_scheduling.waits import OVERDUE_SECONDS, WaitKind
 from dra_scheduling.wire import KubernetesObject
 
@@ -63,6 +64,7 @@ async def check_waits(cluster: ExaminedCluster, installation: Installation) -> l
         *overdue_nodeclaims(objects, settings, now),
         *failing_types(objects, now),
         *overdue_binds(cluster.objects(BindRequest), installation.settings_of(Role.BINDER), now),
+        *overdue_starts(cluster.objects(Pod), installation.settings_of(Role.SCHEDULER), now),
     ]
 
 
@@ -112,6 +114,13 @@ def overdue_binds(objects: Iterable[KubernetesObject], settings: Settings, now: 
     late = (one for one in requests if seconds_of(one.metadata.creation_timestamp) < oldest)
     if names := tuple(sorted(str(one.key) for one in late)):
         yield _overdue(WaitKind.BINDER, names)
+
+
+def overdue_starts(objects: Iterable[KubernetesObject], settings: Settings, now: float) -> Iterator[Diagnosis]:
+    """Yield our bound pods that kubelet has not set up in time."""
+    ours = (pod for pod in objects if isinstance(pod, Pod) and pod.spec.scheduler_name in settings.scheduler_name)
+    if names := tuple(sorted(f"{pod.key} on {pod.spec.node_name}" for pod in ours if start_deadline(pod) <= now)):
+        yield _overdue(WaitKind.KUBELET, names)
 
 
 def _overdue(awaited: WaitKind, names: tuple[str, ...]) -> Diagnosis:

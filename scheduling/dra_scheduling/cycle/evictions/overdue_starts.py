@@ -1,0 +1,142 @@
+"""Reports the bound pods that kubelet has not started in time, and evicts those for which that does no harm."""
+
+from collections.abc import Iterator, Mapping
+from heapq import heappop, heappush
+from math import inf
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import EvictionRequest
+from dra_scheduling.cycle.evictions.eviction_tracker import RETRY_SECONDS, DecidedEvictions
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.eviction_causes import EvictionCause
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.state.unstarted_pods import UnstartedPod, start_deadline
+from dra_scheduling.victims.eviction_backoff import EvictionBackoff
+from dra_scheduling.victims.final_check import NeverStarted, eviction_refusal
+from dra_scheduling.victims.settings import EvictionSettings
+from dra_scheduling.waits import WaitKind
+
+NOT_STARTED = "PodNotStarted"
+CHECK_SECONDS = 30.0
+"""Pods are judged at most this often, and one is evicted each time: its replacement takes the room that was seen."""
+REMEMBERED_SECONDS = 6 * 3_600.0
+"""So long a move counts, and beyond that while a pod of the same controller is overdue."""
+
+
+class OverdueState(Value, frozen=True):
+    """The fields of `OverdueStarts`, and the pods in `cluster.failures`, for recordings."""
+
+    overdue: tuple[UnstartedPod, ...] = ()
+    moved: tuple[UnstartedPod, ...] = ()
+    next_check: float = 0.0
+    due: float | None = None
+
+
+class OverdueStarts(LoopPart):
+    """The deadlines of our bound pods. Those that stay are judged again after a change that could help them."""
+
+    def __init__(
+        self, cluster: Cluster, settings: EvictionSettings, evictions: DecidedEvictions, state: OverdueState
+    ) -> None:
+        self._cluster, self._settings, self._evictions = cluster, settings, evictions
+        self._pods = cluster.failures.unstarted
+        self._pods.overdue = {entry.pod: entry for entry in state.overdue}
+        self._pods.moved = {entry.controller: entry for entry in state.moved}
+        cluster.failures.unstarted_changed()
+        self._deadlines: dict[ObjectKey, float] = {}
+        self._heap: list[tuple[float, ObjectKey]] = []
+        self._next_check, self._due = state.next_check, inf if state.due is None else state.due
+        self._next_sweep = 0.0
+        for pod in cluster.placements.pods.values():
+            self._follow(pod, is_removed=False)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the pods and the clocks."""
+        overdue, moved = tuple(self._pods.overdue.values()), tuple(self._pods.moved.values())
+        return {"unstarted": OverdueState(overdue, moved, self._next_check, None if self._due == inf else self._due)}
+
+    def next_time(self) -> float | None:
+        """Return the next deadline, or when the overdue pods are judged."""
+        check = max(self._due, self._next_check) if self._pods.overdue else inf
+        when = min(check, self._heap[0][0]) if self._heap else check
+        return None if when == inf else when
+
+    @hears(Pod, Node, PodDisruptionBudget, wakes=True, foreign=False)
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Follow a pod, and look again at those that stay."""
+        if isinstance(change.value, Pod):
+            self._follow(change.value, is_removed=change.is_removed)
+        if self._pods.overdue:
+            self._due = 0.0
+
+    def advance(self, now: float) -> None:
+        """Let deadlines pass, and forget old moves. A standby does so too, and is ready to lead."""
+        while self._heap and self._heap[0][0] <= now:
+            deadline, key = self._heap[0]
+            self._set_deadline(key, inf)
+            if (pod := self._cluster.pod(key)) is not None:
+                self._cluster.failures.add_unstarted(pod, deadline)
+                self._due = 0.0
+        if self._pods.moved and self._next_sweep <= now:
+            self._next_sweep = now + CHECK_SECONDS
+            waiting = {entry.controller for entry in self._pods.overdue.values()}
+            for controller, move in list(self._pods.moved.items()):
+                if move.evicted_at + REMEMBERED_SECONDS <= now and controller not in waiting:
+                    del self._pods.moved[controller]
+                    self._cluster.failures.unstarted_changed()
+
+    def decide(self, now: float) -> Iterator[EvictionRequest]:
+        """Yield the first eviction that passes the last check. Those that were tried in vain come last."""
+        cluster, overdue = self._cluster, self._pods.overdue
+        self._next_check, self._due = now + CHECK_SECONDS, inf
+        for entry in sorted(overdue.values(), key=lambda entry: (entry.evicted_at, entry.pod)):
+            pod = cluster.placements.pods[entry.pod]
+            if why := eviction_refusal(cluster, NeverStarted(pod), self._settings, now):
+                self._due = min(self._due, EvictionBackoff(cluster, now).spared_until((pod,)) or inf)
+                if (message := f"{_lateness(pod)}; it stays: {why}") != entry.told:
+                    overdue[entry.pod] = replace(entry, told=message)
+                    self._evictions.warn_pod(pod, NOT_STARTED, message)
+                continue
+            overdue[entry.pod] = evicted = replace(entry, evicted_at=now)
+            self._pods.moved.setdefault(entry.controller, evicted)
+            cluster.failures.unstarted_changed()
+            self._evictions.decided(((pod,),), now, RETRY_SECONDS)
+            self._due = 0.0
+            message = f"{_lateness(pod)}; it is evicted to be replaced on another node"
+            yield EvictionRequest(cluster.jobs.job_of(pod).key, (pod,), message, EvictionCause.NEVER_STARTED)
+            return
+
+    def _follow(self, pod: Pod, *, is_removed: bool) -> None:
+        key, is_awaited = pod.key, not is_removed and self._cluster.jobs.is_ours(pod)
+        deadline = start_deadline(pod) if is_awaited else inf
+        if (known := self._pods.overdue.get(key)) is not None:
+            if known.deadline == deadline:
+                return
+            del self._pods.overdue[key]
+            self._cluster.failures.unstarted_changed()
+        if deadline != self._deadlines.get(key, inf):
+            self._set_deadline(key, deadline)
+
+    def _set_deadline(self, key: ObjectKey, deadline: float) -> None:
+        """Set or end a deadline. The top of the heap is always one that holds."""
+        if deadline == inf:
+            del self._deadlines[key]
+        else:
+            self._deadlines[key] = deadline
+            heappush(self._heap, (deadline, key))
+        while self._heap and self._deadlines.get(self._heap[0][1]) != self._heap[0][0]:
+            heappop(self._heap)
+
+
+def _lateness(pod: Pod) -> str:
+    late = f"node {pod.spec.node_name} has not started the pod within {WaitKind.KUBELET.seconds / 60:g} minutes"
+    if not pod.is_admitted:
+        return f"{late}: its kubelet has reported nothing"
+    steps = "volumes, devices or network" if pod.has_claims else "volumes or network"
+    return f"{late}: its {steps} are not set up, and kubelet's Events say why"

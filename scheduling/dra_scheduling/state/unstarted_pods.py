@@ -1,0 +1,96 @@
+"""The bound pods that their kubelets do not start, and the nodes that other pods try last because of them.
+
+kubelet mounts volumes, prepares claims and creates the sandbox, and only then pulls images. From 1.36 on it sets
+`PodReadyToStartContainers` before the pull; older ones do so afterwards. The condition does not say which of the steps
+before fails, so the cause may be the pod's own: a missing Secret, a bad device config, a peer that has not come.
+"""
+
+import re
+from math import inf
+
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import HAS_SANDBOX, Node, Pod
+from dra_scheduling.waits import WaitKind
+
+REPORTS_BEFORE_PULL = (1, 36)
+_VERSION = re.compile(r"v(\d{1,4})\.(\d{1,4})\b")
+
+
+def start_deadline(pod: Pod) -> float:
+    """Return when kubelet is overdue with the pod; infinite unless it is bound, and known to lack a sandbox.
+
+    A deletion does not end the wait: a driver that prepares no claim may not release it either.
+    """
+    status = pod.status
+    if status.phase != "Pending" or not pod.spec.node_name or not pod.bound_at:
+        return inf
+    containers = (*status.init_container_statuses, *status.container_statuses)
+    if any(container.state.running or container.state.terminated for container in containers):
+        return inf
+    sandbox = next((condition for condition in status.conditions if condition.type == HAS_SANDBOX), None)
+    # A kubelet that reports on the pod without this condition has it turned off.
+    if status.start_time if sandbox is None else sandbox.status != "False":
+        return inf
+    # A reboot takes the sandbox of a pod that was bound long ago.
+    lost_at = 0.0 if sandbox is None else seconds_of(sandbox.last_transition_time)
+    return max(seconds_of(pod.bound_at), lost_at) + WaitKind.KUBELET.seconds
+
+
+def may_be_pulling(node: Node) -> bool:
+    """Whether a pod without a sandbox, by the word of this node's kubelet, may only be waiting for its image."""
+    version = _VERSION.match(node.status.node_info.kubelet_version)
+    return version is None or (int(version[1]), int(version[2])) < REPORTS_BEFORE_PULL
+
+
+class UnstartedPod(Value, frozen=True):
+    """A pod that is beyond its `deadline`. `controller` is a `controller_name`."""
+
+    pod: ObjectKey
+    node: str
+    controller: str
+    deadline: float
+    evicted_at: float = 0.0
+    told: str = ""
+    """The message of its last Event."""
+
+
+class UnstartedPods:
+    """The pods that are `overdue` now, and by controller the first one that was `moved` lately."""
+
+    def __init__(self) -> None:
+        self.overdue: dict[ObjectKey, UnstartedPod] = {}
+        self.moved: dict[str, UnstartedPod] = {}
+        self._nodes_of: dict[str, set[str]] = {}
+        self._by_namespace: dict[str, dict[str, float]] = {}
+        self._for_all: dict[str, float] = {}
+        self.is_outdated = False
+        """To be set after a change of the pods."""
+
+    def __bool__(self) -> bool:
+        return bool(self.overdue or self.moved)
+
+    def nodes_of(self, controller: str) -> set[str]:
+        """Return the nodes that have not started this controller's pods."""
+        self._update()
+        return self._nodes_of.get(controller, set())
+
+    def tried_last_in(self, namespace: str) -> dict[str, float]:
+        """Return the nodes that the pods of a namespace try last, each with its last missed deadline.
+
+        Other namespaces share only in a failure that is confined to one node. Otherwise one tenant's missing Secret
+        could override the scores of all nodes for everybody.
+        """
+        self._update()
+        return self._for_all | self._by_namespace.get(namespace, {})
+
+    def _update(self) -> None:
+        if not self.is_outdated:
+            return
+        self.is_outdated, self._nodes_of, self._by_namespace = False, {}, {}
+        for entry in sorted((*self.moved.values(), *self.overdue.values()), key=lambda entry: entry.deadline):
+            self._nodes_of.setdefault(entry.controller, set()).add(entry.node)
+            self._by_namespace.setdefault(entry.pod.namespace, {})[entry.node] = entry.deadline
+        confined = (nodes for nodes in self._by_namespace.values() if len(nodes) == 1)
+        self._for_all = {node: time for nodes in confined for node, time in nodes.items()}
