@@ -206,7 +206,7 @@ rules:
     resources: [nodes, pods]
     verbs: [get, list, watch]
   - apiGroups: [resource.k8s.io]
-    resources: [deviceclasses, resourceslices]
+    resources: [deviceclasses, resourceslices, devicetaintrules]
     verbs: [get, list, watch]
   - apiGroups: [karpenter.sh]
     resources: [nodepools, nodeclaims]

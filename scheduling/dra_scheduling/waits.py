@@ -42,6 +42,7 @@ class WaitKind(StrEnum):
     REPUBLISHED_SLICES = "RepublishedSlices"
     TERMINATING_PODS = "TerminatingPods"
     KARPENTERS_TURN = "KarpentersTurn"
+    KARPENTERS_FAULTY_NODE = "KarpentersFaultyNode"
     ANNOUNCED_LAUNCH = "AnnouncedLaunch"
     GANG_MEMBER = "GangMember"
     CLAIM_CONTROLLER = "ClaimController"
@@ -146,7 +147,7 @@ WAITS: dict[WaitKind, WaitRule] = {
     ),
     WaitKind.DEAD_NODE: WaitRule(
         _CLAIM,
-        "its initialized node to be ready again, while that is empty",
+        "its initialized node in a NodePool of this scheduler to be ready again, while that is empty",
         "It is removed as `Empty`, even if nodes that are not ready use up its NodePool's budgets. Only a cordoned one "
         "also waits for `consolidateAfter`.",
         _BOOT_SECONDS,
@@ -239,6 +240,15 @@ WAITS: dict[WaitKind, WaitRule] = {
         "a node of Karpenter, to which it was left",
         "A node is planned in a NodePool of this scheduler, if one suits it.",
         900.0,
+    ),
+    WaitKind.KARPENTERS_FAULTY_NODE: WaitRule(
+        _POD,
+        "a faulty node that Karpenter planned, if Karpenter still counts on its DRA devices, or it is empty and uses "
+        "up its NodePool's limit",
+        "The node is given up.",
+        2 * _GATE_SECONDS + _BOOT_SECONDS,
+        "from when it blocks a pod, or from a restart of the role `nodeclaims`",
+        reason="FaultyNodeTimeout",
     ),
     WaitKind.ANNOUNCED_LAUNCH: WaitRule(
         _POD,

@@ -114,6 +114,7 @@ dra-nodeclaims:
     - [watch, karpenter.sh, nodeclaims]
     - [watch, dra-scheduler.dev, instancetypes]
     - [watch, apps, daemonsets]
+    - [watch, resource.k8s.io, devicetaintrules]
     - [patch, karpenter.sh, nodeclaims]
     - [delete, karpenter.sh, nodeclaims]
     - [patch, karpenter.sh, nodeclaims/status]

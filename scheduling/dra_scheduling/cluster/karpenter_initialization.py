@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from dra_scheduling.devices import NodePlace, PoolIndex, Reach
+from dra_scheduling.devices.indexed_slice import IndexedSlice
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.inventory import Inventory
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
@@ -61,14 +62,16 @@ class ServedNodes:
 
 
 def _is_published(device_class: DeviceClass, place: NodePlace, pools: PoolIndex) -> bool:
+    views = (view for pool in pools.on_node(place) if pool.pool.problem is None for view in pool.slice_views)
+    return any(selected_by(device_class, view.indexed_slice, view.visible) for view in views)
+
+
+def selected_by(device_class: DeviceClass, indexed: IndexedSlice, among: int) -> int:
+    """Return which of these devices of a slice are of the class."""
     try:
         programs = [compile_selector(one.cel.expression) for one in device_class.spec.selectors if one.cel is not None]
     except CompileError:
-        return False
-    for view in (view for pool in pools.on_node(place) if pool.pool.problem is None for view in pool.slice_views):
-        selected = view.visible
-        for program in programs:
-            selected = view.indexed_slice.evaluate(program, selected)[0]
-        if selected:
-            return True
-    return False
+        return 0
+    for program in programs:
+        among = indexed.evaluate(program, among)[0]
+    return among

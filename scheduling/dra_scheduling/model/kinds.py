@@ -167,7 +167,7 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(BindRequest, "scheduling.run.ai/v1alpha2", "bindrequests", (SCHEDULER, BINDER), "namespaced"),
     _kind(Pod, "v1", "pods", (*NODE_ROLES, PODGROUPS), "namespaced"),
     # Kubernetes 1.36 has them as a beta that is off, and 1.37 as v1.
-    _kind(DeviceTaintRule, "resource.k8s.io/v1,v1beta2", "devicetaintrules", (SCHEDULER,), "optional"),
+    _kind(DeviceTaintRule, "resource.k8s.io/v1,v1beta2", "devicetaintrules", (SCHEDULER, NODECLAIMS), "optional"),
     _kind(NodePool, "karpenter.sh/v1", "nodepools", PLANNERS, "optional"),
     _kind(InstanceType, "dra-scheduler.dev/v1alpha1", "instancetypes", PLANNERS, "optional"),
     _kind(NodeClaim, "karpenter.sh/v1", "nodeclaims", PLANNERS, "optional"),

@@ -36,7 +36,13 @@ from dra_scheduling.nodeclaims.conditions import (
     LAUNCHED,
     REGISTERED,
 )
-from dra_scheduling.nodeclaims.initialization import Unmet, first_unmet, gate_reason, missing_resource
+from dra_scheduling.nodeclaims.initialization import (
+    Unmet,
+    first_unmet,
+    gate_reason,
+    missing_resource,
+    requested_resources,
+)
 from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT, MISSING, REASONS, REGISTRATION_TIMEOUT, TEXTS
 from dra_scheduling.nodeclaims.lifecycle import (
     COUNTING_SECONDS,
@@ -48,6 +54,7 @@ from dra_scheduling.nodeclaims.lifecycle import (
     incomplete_step,
 )
 from dra_scheduling.nodeclaims.running_jobs import is_occupant
+from dra_scheduling.nodeclaims.served_resources import is_served
 from dra_scheduling.nodeclaims.setup_history import SetupHistory
 from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, ChangeType, Delete, Notice, Step, Wait
 from dra_scheduling.waits import WaitKind
@@ -111,8 +118,11 @@ def karpenter_unmet(at: NodeClaimSituation, node: Node) -> Unmet | None:
     if not node.is_being_set_up or at.claim.holds(REBOOTING):
         return None
     unmet = first_unmet(at.claim, node, (), at.slices)
-    # Where DRA serves the resource, Karpenter waits for it although pods can run.
-    if unmet is not None and not (unmet.awaited is WaitKind.DEVICE_PLUGIN and _has_dra_devices(at, node)):
+    if unmet is not None and unmet.awaited is WaitKind.DEVICE_PLUGIN:
+        # Where DRA serves a resource, Karpenter waits for it although pods can run.
+        lacking = (name for name in requested_resources(at.claim) if not is_served(name, node.name, at.slices))
+        unmet = missing_resource(lacking, node)
+    if unmet is not None:
         return unmet
     return _missing(at, node) if any(one.key == DRIVERS_TAINT for one in node.spec.taints) else None
 
@@ -124,35 +134,39 @@ def stuck_step(at: NodeClaimSituation, history: SetupHistory) -> Step:
     if unmet is None:
         if not claim.holds(REBOOTING):
             history.note_success(claim)
-        return _restored(node)
+        return restored_step(node)
     deadline, is_marked = history.deadline(at), GIVEN_UP in node.metadata.annotations
     if not (is_marked or at.is_over(deadline.time)):
         return Wait(until=time_of(deadline.time))
-    if any(one.metadata.annotations.get(DO_NOT_REPAIR) == "true" for one in (claim, node)):
+    if is_to_be_kept(at) or not (is_marked or at.is_needed()):
         return at.next_review
     if not is_marked:
-        # Karpenter does not count on a cordoned node, so it keeps no pod waiting, and somebody may be examining it.
-        if node.spec.unschedulable or not at.is_needed():
-            return at.next_review
         history.note_failure(at)
     # Only a cordon tells Karpenter to launch another node, and lets the node's daemons be repaired.
-    return _given_up(at, unmet, deadline, cordons=True)
+    return given_up_step(at, unmet, deadline, cordons=True)
+
+
+def is_to_be_kept(at: NodeClaimSituation) -> bool:
+    """Whether somebody has forbidden the node's repair, or has cordoned it and may be examining it."""
+    node = at.nodes[0]
+    is_forbidden = any(value.metadata.annotations.get(DO_NOT_REPAIR) == "true" for value in (at.claim, node))
+    return is_forbidden or (node.spec.unschedulable and GIVEN_UP not in node.metadata.annotations)
 
 
 def _overdue_step(at: NodeClaimSituation, node: Node) -> Step:
     """Return what the deadline means for a registered NodeClaim that was written for Karpenter to launch."""
     unmet = karpenter_unmet(at, node)
     if unmet is None:
-        return _restored(node)
+        return restored_step(node)
     deadline = at.deadlines.of_setup(at.claim, node, unmet.awaited)
     if not at.is_over(deadline.time):
         return Wait(until=time_of(deadline.time))
     is_marked = GIVEN_UP in node.metadata.annotations
     counted = None if is_marked else at.counted(launch_failures.failure_at(unmet.awaited), deadline.time)
-    return counted or _given_up(at, unmet, deadline, cordons=False)
+    return counted or given_up_step(at, unmet, deadline, cordons=False)
 
 
-def _given_up(at: NodeClaimSituation, unmet: Unmet, deadline: SetupDeadline, *, cordons: bool) -> Step:
+def given_up_step(at: NodeClaimSituation, unmet: Unmet, deadline: SetupDeadline, *, cordons: bool) -> Step:
     """Delete the NodeClaim, or mark its node while jobs run there."""
     meta = at.nodes[0].metadata
     if not at.has_jobs:
@@ -169,15 +183,12 @@ def _given_up(at: NodeClaimSituation, unmet: Unmet, deadline: SetupDeadline, *, 
     )
 
 
-def _restored(node: Node) -> Step:
+def restored_step(node: Node) -> Step:
+    """Return the write that takes back the mark of a node that was given up."""
     meta = node.metadata
     if (mark := meta.annotations.get(GIVEN_UP)) is None:
         return Wait()
     return ChangeNode(name=meta.name, uid=meta.uid, annotations={GIVEN_UP: None}, uncordons=mark == CORDONED)
-
-
-def _has_dra_devices(at: NodeClaimSituation, node: Node) -> bool:
-    return any(gate_reason((driver,), node.name, at.slices) is None for driver in at.slices.drivers(node.name))
 
 
 def _missing(at: NodeClaimSituation, node: Node) -> Unmet | None:
@@ -293,7 +304,7 @@ def finishing_step(at: NodeClaimSituation, *, was_used: bool) -> Step | None:
     if not awaited or any(map(is_occupant, at.pods())):
         return None
     if not was_used:
-        if not _has_dra_devices(at, node):
+        if not all(is_served(name, node.name, at.slices) for name in awaited):
             return None
         deadline = gate_begins(claim, node) + at.deadlines.agents
         if not at.is_over(deadline):

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import Refusal
-from dra_scheduling.basics.requirements import Requirements
+from dra_scheduling.basics.requirements import FORMER_NAMES, Requirements
 from dra_scheduling.basics.resources import base_units
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
@@ -115,27 +115,35 @@ def may_be_for(claim: NodeClaim, pod: Pod) -> bool:
 
 def has_room_for(claim: NodeClaim, pod: Pod) -> bool:
     """Whether a NodeClaim of Karpenter requests enough for the pod, and neither its taints nor its labels refuse it."""
-    return _fits(claim, claim.spec.resources.requests, pod)
+    return _fits(claim, _room(claim.spec.resources.requests), {}, pod)
 
 
 def would_take(claim: NodeClaim, pod: Pod) -> bool:
     """Whether Karpenter may count on a launched NodeClaim for the pod: it goes by the machine, not by the request."""
-    labels = claim.metadata.labels
-    is_selected = all(labels.get(key, value) == value for key, value in pod.spec.node_selector.items())
-    return is_selected and _fits(claim, claim.spec.resources.requests | claim.status.allocatable, pod)
+    return _fits(claim, machine_room(claim), claim.metadata.labels, pod)
 
 
-def _fits(claim: NodeClaim, resources: Mapping[str, Quantity], pod: Pod) -> bool:
+def machine_room(claim: NodeClaim) -> dict[str, int]:
+    """Return what Karpenter expects the machine of a launched NodeClaim to have, in base units."""
+    return _room(claim.spec.resources.requests | claim.status.allocatable)
+
+
+def _room(resources: Mapping[str, Quantity]) -> dict[str, int]:
+    return base_units({name: amount.nano for name, amount in resources.items()}).amounts
+
+
+def _fits(claim: NodeClaim, room: Mapping[str, int], labels: Mapping[str, str], pod: Pod) -> bool:
     if pod.spec.resource_claims and not requested_drivers(claim):
         return False
-    room = base_units({name: amount.nano for name, amount in resources.items()})
-    requirements = Requirements.of_new_node(*required(claim.spec.requirements))
-    return pod_requests(pod).has_room_in(room.amounts) and _admits(claim.spec.taints, requirements, pod)
+    labelled = Requirements.of_labels(labels).by_key.values()
+    requirements = Requirements.of_new_node(*required(claim.spec.requirements), *labelled)
+    return pod_requests(pod).has_room_in(room) and _admits(claim.spec.taints, requirements, pod)
 
 
 def _admits(taints: Iterable[Taint], requirements: Requirements, pod: Pod) -> bool:
     # Of labels that the pool does not name, only Karpenter's cloud provider knows.
-    known = ((requirements.by_key.get(key), value) for key, value in pod.spec.node_selector.items())
+    selected = pod.spec.node_selector.items()
+    known = ((requirements.by_key.get(FORMER_NAMES.get(key, key)), value) for key, value in selected)
     return all(one is None or one.has(value) for one, value in known) and not any(untolerated(taints, pod))
 
 

@@ -21,6 +21,8 @@ UP = [
 NODE = {"labels": {"pool": "default"}, "machine": "m", "status": {"conditions": [{"type": "Ready", "status": "True"}]}}
 OURS = {"node": "n", "machine": "m", "spec": {"resources": {"requests": {GPU: "1"}}}, "status": {"conditions": UP}}
 THEIRS = their_claim({GPU: "1"}, node="n", machine="m", status={"conditions": [*UP, STUCK]})
+NETWORK = {"node": "n", "driver": "b", "devices": ["b-0"]}
+CLASSES = {"a": {"selectors": [{"cel": {"expression": "device.driver == 'a'"}}], "extendedResourceName": GPU}}
 SETTINGS = Settings.from_environment({"DRA_ROLES": "nodeclaims"})
 LACKS = f'NodeClaim c (node n offers no "{GPU}" yet) has waited too long for'
 
@@ -37,10 +39,12 @@ def after(minutes):
         (THEIRS, [], 44, []),
         (THEIRS, [], 47, [f"{LACKS} the set-up of a node that Karpenter planned"]),
         (THEIRS, [{"node": "n", "devices": ["a-0"]}], 600, []),
+        (THEIRS, [NETWORK], 47, [f"{LACKS} the set-up of a node that Karpenter planned"]),
     ],
 )
 def test_doctor_names_nodeclaims_that_wait_beyond_their_deadline(claim, slices, minutes, said):
-    objects = map(read, manifests({"nodes": {"n": NODE}, "nodeclaims": {"c": claim}, "slices": slices}))
+    world = {"nodes": {"n": NODE}, "nodeclaims": {"c": claim}, "slices": slices, "classes": CLASSES}
+    objects = map(read, manifests(world))
 
     assert [one.message for one in overdue_nodeclaims(objects, SETTINGS, after(minutes))] == said
 

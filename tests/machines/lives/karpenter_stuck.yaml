@@ -67,3 +67,35 @@ lives:
       - {<<: *waits, made: 2, lasts: 55}
       - {<<: *replaced, made: 3, events: [the wait of 90 s is over]}
       - {delete: [a]}
+
+  stuck-beside-network-driver:
+    <<: *dud
+    types: {gpu: {}}
+    steps:
+      - *stuck
+      - {<<: *replaced, do: {publish-other: nic.example.com}}
+      - {delete: [a]}
+
+  # Karpenter counts on two GPUs, of which one is in use. The cordon ends when it has launched another node.
+  stuck-tainted-gpus:
+    <<: *dud
+    types: {gpu: {}}
+    duds: 0
+    steps:
+      - {pods: {a: {extended: 1}}, running: [a], nodeclaims: 1, initialized: 0}
+      - {do: {taint-gpus: example.com/broken}, running: [a], nodeclaims: 1, lasts: 5}
+      - {pods: {b: {extended: 1}}, running: [a], pending: [b], nodeclaims: 1, lasts: 20}
+      - {running: [a, b], nodeclaims: 2, events: ['^FaultyNodeTimeout: .* has 0 of 2 "nvidia.com/gpu"'], patience: 300}
+      - {delete: [a, b]}
+
+  # Karpenter sees the taint, but may neither launch another node nor remove this one.
+  stuck-tainted-at-limit:
+    <<: *dud
+    duds: 0
+    pool: {limits: {cpu: 8}, disruption: {consolidateAfter: Never}}
+    steps:
+      - {pods: {a: {extended: 1}}, running: [a], nodeclaims: 1, initialized: 1}
+      - {delete: [a], do: {taint-node: example.com/broken}, nodeclaims: 1, lasts: 5}
+      - {pods: {b: {extended: 1}}, pending: [b], nodeclaims: 1, lasts: 20}
+      - {running: [b], nodeclaims: 1, made: 2, events: ["^FaultyNodeTimeout: .* is at its limit"], patience: 300}
+      - {pool: {disruption: {consolidateAfter: 0s}}, delete: [b]}

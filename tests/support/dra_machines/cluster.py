@@ -35,7 +35,7 @@ def running_plane(logs: Path) -> Iterator[ControlPlane]:
     with ControlPlane(profile=PROFILE) as plane:
         try:
             install(plane.client(), KWOK)
-            plane.client().create(manifests.device_class(DRIVER, extended=GPU))
+            plane.client().create(manifests.device_class(DRIVER, f"device.driver == '{DRIVER}'", extended=GPU))
             yield plane
         finally:
             for log in plane.folder.glob("*.log"):

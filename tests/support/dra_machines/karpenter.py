@@ -11,9 +11,11 @@ from http.client import HTTPConnection, HTTPException
 
 import orjson
 
+from dra_builders import manifests
 from dra_cluster.job_sets import definition
 from dra_cluster.machines import DRIVERS, DRIVERS_TAINT, NODE_CLAIMS, OWN, POOLS, TYPE_LABEL
 from dra_cluster.mirror import PODS
+from dra_cluster.world import NODES, SLICES
 from dra_controlplane.client import ApiError, Json, path_of
 from dra_controlplane.free_ports import free_port
 from dra_controlplane.installation import apply_crds, await_crds
@@ -126,6 +128,24 @@ class Karpenter(Way):
         node = site.seen[PODS][pod]["spec"]["nodeName"]
         (name,) = (name for name, one in site.seen[NODE_CLAIMS].items() if one["status"].get("nodeName") == node)
         self._api.delete(NODE_CLAIMS, name)
+
+    def _publish_other(self, site: Site, driver: str) -> None:
+        """Another DRA driver publishes a device on the only node."""
+        ((name, node),) = site.seen[NODES].items()
+        place = {"driver": driver, "pool": manifests.pool(name), "nodeName": name}
+        body = manifests.resource_slice(f"{name}-other", devices=[manifests.device("other")], **place)
+        site.publish(node, body)
+
+    def _taint_node(self, site: Site, key: str) -> None:
+        """Gives the only node a taint that its NodePool does not name."""
+        (name,) = site.seen[NODES]
+        self._api.patch(path_of(NODES, name), {"spec": {"taints": [{"key": key, "effect": "NoSchedule"}]}})
+
+    def _taint_gpus(self, site: Site, key: str) -> None:
+        """The driver taints all GPUs of the only node."""
+        ((name, published),) = site.seen[SLICES].items()
+        devices = [gpu | {"taints": [{"key": key, "effect": "NoSchedule"}]} for gpu in published["spec"]["devices"]]
+        self._api.patch(path_of(SLICES, name), {"spec": {"devices": devices}})
 
     def _restock(self, _site: Site, _value: object) -> None:
         """Nothing is sold out any more, for any life of the round."""

@@ -10,7 +10,7 @@ from dra_cluster.world import NODES
 from dra_controlplane.client import STRATEGIC_PATCH, ApiError, Json, path_of
 from dra_machines.life import MachineType
 from dra_machines.site import EFA, Site, capacity_of
-from dra_workloads.ground import DRIVER, GPU, LIFE
+from dra_workloads.ground import DRIVER, GPU
 from dra_workloads.kubelet import Kubelet
 
 CORDON = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
@@ -97,9 +97,7 @@ class Kubelets:
         name, devices = node["metadata"]["name"], manifests.numbered(machine.gpus)
         self.published.append(name)
         body = manifests.resource_slice(name, driver=DRIVER, pool=manifests.pool(name), devices=devices, nodeName=name)
-        owner = {"apiVersion": "v1", "kind": "Node", "name": name, "uid": node["metadata"]["uid"], "controller": True}
-        body["metadata"] |= {"labels": {LIFE: self._site.name}, "ownerReferences": [owner]}
-        self._site.api.create(body)
+        self._site.publish(node, body)
 
 
 def _has_room(done: list[str], most: int | None) -> bool:

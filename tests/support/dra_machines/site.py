@@ -102,6 +102,13 @@ class Site:
         self.api.apply(body)
         self._written.append((TYPES, name))
 
+    def publish(self, node: Json, resource_slice: Json) -> None:
+        """Creates a ResourceSlice that goes with its node."""
+        name, uid = node["metadata"]["name"], node["metadata"]["uid"]
+        owner = {"apiVersion": "v1", "kind": "Node", "name": name, "uid": uid, "controller": True}
+        resource_slice["metadata"] |= {"labels": {LIFE: self.name}, "ownerReferences": [owner]}
+        self.api.create(resource_slice)
+
     def create_gang(self, name: str, spec: Json) -> None:
         body = _object("scheduling.run.ai/v2alpha2", "PodGroup", name, {"queue": self.name, **spec})
         self.api.create(body, namespace=self.name)

@@ -1,7 +1,9 @@
 """The steps for NodeClaims that Karpenter launches, and which of them an event concerns."""
 
 from collections.abc import Collection, Iterable, Iterator
+from functools import partial
 
+from dra_operator.roles.nodeclaims.asking_pods import AskingPods, is_pending
 from dra_operator.roles.nodeclaims.claim_index import ClaimIndex
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex
@@ -12,14 +14,16 @@ from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.delegation import GANGS, is_delegated, listed_in
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.nodeclaims import NodeClaimSituation, Step, Wait, gate_step, is_own
 from dra_scheduling.nodeclaims.conditions import REGISTERED
+from dra_scheduling.nodeclaims.karpenter_faults import FaultyNodes
 from dra_scheduling.nodeclaims.karpenter_nodeclaims import delegated_step, finishing_step, stuck_step
 from dra_scheduling.nodeclaims.karpenter_protection import keeps_node, protection_step
 from dra_scheduling.nodeclaims.setup_history import SetupHistory
-from dra_scheduling.provisioning.who_provisions import asks_for_node, would_take
 from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.wire import KubernetesObject, key_of
 
@@ -28,7 +32,6 @@ class ForeignClaims:
     """An index of Karpenter's NodeClaims, with their steps. Nodes are protected only in the mode `karpenter`."""
 
     def __init__(self, cache: Cache, index: ClaimIndex, mode: NodeClaimsMode, schedulers: Collection[str]) -> None:
-        self._schedulers = schedulers
         self._cache = cache
         self._index = index
         self._mode = mode
@@ -38,15 +41,23 @@ class ForeignClaims:
         self._used: set[str] = set()
         """The NodeClaims on whose node a pod has had a resource that Karpenter still waits for."""
         self._history = SetupHistory()
+        self._faulty = FaultyNodes()
+        self._asking = AskingPods(cache, schedulers)
 
     def concerned(self, value: KubernetesObject, *, is_gone: bool) -> Iterable[str]:
         """Take note of an event; return the NodeClaims that it concerns, besides those that the index names."""
         if is_gone and isinstance(value, NodeClaim):
             self._used.discard(value.name)
             self._history.forget(value)
-        unfinished = self._unfinished_under(value) if self._index.has_machines and isinstance(value, Pod) else ()
+            self._faulty.forget(value)
+            self._asking.forget(value)
+        if isinstance(value, DeviceClass | DeviceTaintRule):
+            return self._serving_changed(value, is_gone=is_gone)
+        unsettled = (
+            self._pod_changed(value, is_gone=is_gone) if isinstance(value, Pod) and self._index.has_machines else ()
+        )
         if self._mode is not NodeClaimsMode.KARPENTER:
-            return unfinished
+            return unsettled
         match value:
             case NodeClaim() if not is_own(value):
                 return self._claim_changed(value, is_gone=is_gone)
@@ -54,7 +65,7 @@ class ForeignClaims:
                 nominated = [key.name for key in self._by_nominee.keys_with(value.key)]
                 on_node = (claim for claim in self._index.claims_on(value.spec.node_name) if not is_own(claim))
                 kept = (claim.name for claim in on_node if value.has_claims or GANGS in claim.metadata.annotations)
-                return (*unfinished, *nominated, *kept)
+                return (*unsettled, *nominated, *kept)
             case InstanceType():
                 return [key.name for key in self._unlaunched_by_type.keys_with(value.instance_type)]
             case _:
@@ -73,7 +84,7 @@ class ForeignClaims:
         if step == Wait():
             step = finishing_step(at, was_used=claim.name in self._used) or step
         if isinstance(step, Wait) and self._mode.creates and not is_delegated(claim) and claim.holds(REGISTERED):
-            step = step.then(stuck_step(at, self._history))
+            step = step.then(self._blocking_step(at))
         protects = self._mode is NodeClaimsMode.KARPENTER and not is_own(claim)
         until = self._awaited_until(at) if protects else 0.0
         is_awaited = not at.is_over(until)
@@ -86,13 +97,41 @@ class ForeignClaims:
         """Whether a pod of ours waits for the NodeClaim, whoever planned it. Karpenter does not name its pods."""
         if is_own(claim) or is_delegated(claim):
             return self._has_pending_nominee(claim)
-        unbound = (pod for pod in self._cache.of_kind(Pod) if not pod.spec.node_name)
-        ours = (pod for pod in unbound if pod.spec.scheduler_name in self._schedulers and _is_pending(pod))
-        return any(asks_for_node(pod) and would_take(claim, pod) for pod in ours)
+        return bool(self._asking.taken_by(claim))
+
+    def _blocking_step(self, at: NodeClaimSituation) -> Step:
+        """Return what is to be done if a node that Karpenter planned keeps a pod from getting another."""
+        claim, of_setup = at.claim, stuck_step(at, self._history)
+        step = self._faulty.step(at, self._index.pool_of(claim), partial(self._asking.taken_by, claim)) or of_setup
+        if step == Wait():
+            self._asking.forget(claim)
+        return step
+
+    def _serving_changed(self, value: DeviceClass | DeviceTaintRule, *, is_gone: bool) -> list[str]:
+        """Take note of what selects devices on any node; return Karpenter's NodeClaims, unless nothing is new."""
+        slices, name = self._index.slices, value.metadata.name
+        if isinstance(value, DeviceTaintRule):
+            before = slices.rules.pop(name, None)
+            if not is_gone:
+                slices.rules[name] = value
+                # Its status counts the evictions.
+                if before is not None and before.spec == value.spec:
+                    return []
+        elif is_gone:
+            slices.classes.remove(name)
+        else:
+            slices.classes.apply(value)
+        return [claim.name for claim in self._cache.of_kind(NodeClaim) if not is_own(claim)]
+
+    def _pod_changed(self, pod: Pod, *, is_gone: bool) -> list[str]:
+        """Take note of a pod; return the NodeClaims of its node that wait for it to be empty."""
+        self._asking.note(pod, is_gone=is_gone)
+        on_node = self._index.claims_on(pod.spec.node_name) if self._faulty.names else ()
+        return [*self._unfinished_under(pod), *(claim.name for claim in on_node if claim.name in self._faulty.names)]
 
     def _has_pending_nominee(self, claim: NodeClaim) -> bool:
         named = ((one.uid, self._cache.get(Pod, one.key)) for one in nominees_of(claim))
-        return any(pod and pod.metadata.uid == uid and _is_pending(pod) for uid, pod in named)
+        return any(pod and pod.metadata.uid == uid and is_pending(pod) for uid, pod in named)
 
     def _unfinished_under(self, pod: Pod) -> list[str]:
         """Return the NodeClaims of the pod's node, if Karpenter waits for a resource there."""
@@ -134,7 +173,3 @@ class ForeignClaims:
 
 def _type_names(claim: NodeClaim) -> Iterator[str]:
     return (name for one in claim.spec.requirements if one.key == INSTANCE_TYPE_LABEL for name in one.values)
-
-
-def _is_pending(pod: Pod) -> bool:
-    return not (pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting)

@@ -19,7 +19,7 @@ from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, Failure
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME, Node, Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD
-from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.nodeclaims import NodeClaimSituation, NodeSlices
 from dra_scheduling.nodeclaims.current_wait import overdue_wait
 from dra_scheduling.nodeclaims.launch_failures import in_offerings
@@ -59,7 +59,7 @@ async def check_waits(cluster: ExaminedCluster, installation: Installation) -> l
     """Return the waits for other parties that should have ended, and the types whose nodes were given up."""
     now, settings = time.time(), installation.settings_of(Role.NODECLAIMS)
     has_machines = bool(cluster.objects(NodeClaim, InstanceType))
-    objects = cluster.objects(NodeClaim, InstanceType, Node, ResourceSlice) if has_machines else []
+    objects = cluster.objects(NodeClaim, InstanceType, Node, ResourceSlice, DeviceClass) if has_machines else []
     return [
         *overdue_nodeclaims(objects, settings, now),
         *failing_types(objects, now),
@@ -71,6 +71,7 @@ async def check_waits(cluster: ExaminedCluster, installation: Installation) -> l
 def overdue_nodeclaims(objects: Iterable[KubernetesObject], settings: Settings, now: float) -> Iterator[Diagnosis]:
     """Yield the NodeClaims that wait beyond their deadline, by what they wait for."""
     state, slices = Cluster(features=settings.feature_gates), NodeSlices(settings.feature_gates)
+    slices.classes = state.classes
     for value in objects:
         if isinstance(value, ResourceSlice):
             slices.apply(value)

@@ -160,14 +160,16 @@ cases:
             node: n
             spec: {resources: {requests: {nvidia.com/gpu: "1"}}}
             status: {conditions: [{type: Registered, status: "True", lastTransitionTime: "2999-01-01T00:00:00Z"}, &waiting {type: Initialized, status: Unknown, reason: ResourceNotRegistered}]}
+        classes: &serving {a: {extendedResourceName: nvidia.com/gpu}}
         nodes: {n: &unfinished {machine: m, labels: {karpenter.sh/nodepool: default}}}
         slices: *published
       mode: gate
     - world: {pods: {p: &served {runs: n, asks: {nvidia.com/gpu: 1}, status: {extendedResourceClaimStatus: {resourceClaimName: x}}}}}
       watched: true
     - {world: {}, gone: {pods: [p]}, watched: true, finished: [c]}
-  one that nobody was seen to use is finished after the gate's deadline, if a driver has published:
+  one that nobody was seen to use is finished after the gate's deadline, if the resource's driver has published:
     - world:
+        classes: *serving
         nodeclaims: {c: &old {<<: *stuck, status: {conditions: [{type: Registered, status: "True", lastTransitionTime: "2020-01-01T00:00:00Z"}, *waiting]}}}
         nodes: {n: *unfinished}
     - {world: {pods: {plain: {runs: n}, monitor: {runs: n, daemon: d}}}}
