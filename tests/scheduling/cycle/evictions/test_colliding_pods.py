@@ -11,8 +11,11 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.pods import PodStatus
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
+from dra_scheduling.waits import WaitKind
 
 BOUND = {"type": "PodScheduled", "status": "True", "lastTransitionTime": time_of(NOW)}
+START_DEADLINE = NOW + WaitKind.KUBELET.seconds
+"""The only timer that is left for a bound pod which has not started."""
 FRESH = {"runs": "n", "status": {"phase": "Pending", "startTime": "", "conditions": [BOUND]}}
 OURS, THEIRS = FRESH | {"moves": True}, FRESH | {"spec": {"schedulerName": "other"}}
 RUNNING = {"status": {"phase": "Running"}}
@@ -81,7 +84,7 @@ def test_a_collision_is_reported_once_and_our_pod_gives_way(ours, theirs, what, 
     (report,) = world.reports
     assert what in report
     assert report.startswith("This pod collides with pod default/theirs of other: ")
-    assert (world.scheduler.backlog.colliding, world.scheduler.next_time()) == (0, None)
+    assert (world.scheduler.backlog.colliding, world.scheduler.next_time()) == (0, START_DEADLINE)
 
 
 RESIZING = {"status": {"phase": "Running", "conditions": [BOUND, {"type": "PodResizePending", "status": "True"}]}}
@@ -179,7 +182,8 @@ def test_our_pod_stays_and_is_counted_until_the_other_ends(ours, mode, why):
     world = World(mode=EvictionMode(mode)).binds(ours, GPU | PLUGIN)
 
     assert world.step(100) == []
-    assert (world.scheduler.backlog.colliding, world.scheduler.next_time()) == (1, None)
+    timer = None if why in {"it has started", "kubelet has admitted it"} else START_DEADLINE
+    assert (world.scheduler.backlog.colliding, world.scheduler.next_time()) == (1, timer)
     world.ends("theirs")
     assert (world.step(1), world.scheduler.backlog.colliding) == ([], 0)
     assert [f"stays: {why}" in one for one in world.reports] == [True]
