@@ -10,6 +10,7 @@ from dra_soak.planted import PLANTED
 from dra_soak.play import play
 
 NO_GPUS, REFUSING_NODE, REBOOT, DEAD_MACHINE, ROOM_IN_VAIN = (FIRST_DEFECTS + one for one in (333, 478, 426, 50, 43))
+UNPREPARED_CLAIMS = FIRST_DEFECTS + 1
 
 
 def machines_in_two_steps() -> SoakPlan:
@@ -35,6 +36,7 @@ def plan_of(seed: int | None) -> SoakPlan:
         (REBOOT, "reboots"),
         (DEAD_MACHINE, "dies"),
         (ROOM_IN_VAIN, "denies Bindings"),
+        (UNPREPARED_CLAIMS, "prepares no claims"),
         (None, TWO_STEPS),
     ],
 )
@@ -54,6 +56,7 @@ def test_the_invariants_hold(seed: int | None, defect: str) -> None:
         ("same-node", REFUSING_NODE, "blocked", "gang0 has waited"),
         ("false-room", ROOM_IN_VAIN, "blocked", "job2 has waited"),
         ("restored-taint", NO_GPUS, "paid", "is sound, and is given up"),
+        ("never-started", UNPREPARED_CLAIMS, "blocked", "has waited"),
         ("kept-failure", None, "blocked", "pod5 has waited"),
     ],
 )
@@ -78,5 +81,5 @@ def test_the_first_seeds_draw_each_defect_with_the_default_settings() -> None:
     plans = [soak_plan(seed) for seed in range(FIRST_DEFECTS, FIRST_DEFECTS + 100)]
 
     assert {name for plan in plans for name, _ in plan.settings} == {"DRA_LEASE_SECONDS"}
-    assert len({defect.kind for plan in plans for _, defect in plan.defects.nodes}) == 5
+    assert len({defect.kind for plan in plans for _, defect in plan.defects.nodes}) == 6
     assert len({defect.kind for plan in plans for defect in plan.defects.machines}) == 12

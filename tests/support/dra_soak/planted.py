@@ -406,6 +406,9 @@ PLANTED = {
         {"dra_scheduling.nodeclaims.launch_failures.taken_back": _nothing},
         FIRST_DEFECTS,
     ),
+    "never-started": Plant(
+        "a bound pod may take for ever to start", {f"{_FAILURES}.add_unstarted": _nothing}, FIRST_DEFECTS
+    ),
     "kept-dead": Plant(
         "a dead node uses up the budget that its removal needs",
         {"dra_scheduling.disruption.candidates.Candidate.is_dead": lambda *_: False},

@@ -19,12 +19,14 @@ from dra_scheduling.state.maintenance_window import MAINTENANCE_AT, MAINTENANCE_
 from dra_soak.claim_controller import ClaimController
 from dra_soak.cluster_objects import MACHINE, fabric, shared_claim
 from dra_soak.fraction_policy import with_fraction_claim
-from dra_soak.kubelet import ended, is_finished, rejected, started
+from dra_soak.kubelet import ended, is_finished, rejected, started, unprepared
 from dra_soak.stored import Stored, devices_of
 from dra_soak.virtual_loop import VirtualLoop
 
 LAGS = (0.002, 0.002, 0.02, 0.3, 2.0)
 """Seconds after which a kubelet or the claim controller acts on a change."""
+SYNC_SECONDS = 75.0
+"""After so long kubelet asks a driver again that has failed."""
 ORPHAN_SECONDS = 20.0
 """After so long the pod collector removes a pod that was bound to a node that does not exist."""
 
@@ -58,6 +60,10 @@ class SoakWorld:
         """The living machines whose pods it runs. The role `kwok` runs those of its own."""
         self.rejects: Callable[[str], bool] = lambda _: False
         """Whether the kubelet of a node admits no pod."""
+        self.prepares: Callable[[str], bool] = lambda _: True
+        """Whether the driver of a node prepares claims."""
+        self.unprepared: set[str] = set()
+        """The UIDs of the pods whose claims it has failed to prepare."""
         self._uids: dict[LivePod, str] = {}
         self._saved: dict[tuple[str, str, str], dict] = {}
         self._nodes: dict[str, ev.NodeSet] = {}
@@ -325,6 +331,11 @@ class SoakWorld:
             self.note(ev.Acted(ev.REJECT, pod.made.pod))
             self._gone(pod, "Failed")
             self.stored.report(raw, rejected(self.stored.timestamp()))
+        elif pod.made.gpus and not self.prepares(pod.node):
+            if self._uids[pod] not in self.unprepared:
+                self.unprepared.add(self._uids[pod])
+                self.stored.report(raw, unprepared(raw, self.stored.timestamp()))
+            self.after(SYNC_SECONDS, self._run, pod, is_ready)
         else:
             self.stored.report(raw, started(raw, self.stored.timestamp(), is_ready=is_ready and not pod.made.is_broken))
 

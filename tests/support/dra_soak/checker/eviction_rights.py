@@ -11,7 +11,9 @@ from dra_histories.checker.rights import Evictions, InWay, never_in_way
 from dra_soak.checker.trouble import Trouble, moments
 from dra_soak.plans import LONGEST_SKEW
 
-DRAINED = "Drained"
+DRAINED, NEVER_STARTED = "Drained", "NeverStarted"
+SETUP_SECONDS = 1_200.0
+"""So long a sound node may take to start a pod."""
 CAUSES = {ev.MISSING_NODES: ev.MISSING_NODES} | dict.fromkeys((ev.PRIORITY, ev.SERVICE, ev.CRITICAL_POD), ev.PREEMPT)
 """By a victim's detail, the cause that goes before the reason of its promise."""
 

@@ -12,7 +12,7 @@ from dra_histories.checker.outages import OUTAGE
 from dra_histories.checker.room import excess_faults
 from dra_histories.manifests import DRIVER
 from dra_histories.plans import RIVAL
-from dra_soak.checker.eviction_rights import DRAINED, EvictionRights, has_ended
+from dra_soak.checker.eviction_rights import DRAINED, NEVER_STARTED, SETUP_SECONDS, EvictionRights, has_ended
 from dra_soak.checker.shared_nodes import SharedNodes
 from dra_soak.checker.trouble import Trouble, moments
 from dra_soak.checker.volumes import has_needed_attachment
@@ -106,6 +106,10 @@ class Safety:
         pod = self._books.pods[raw["metadata"]["name"]]
         if self._is_drained(pod.node):
             eviction, why = ev.Evicted(pod.made.pod, DRAINED), ""
+        elif raw["metadata"]["uid"] in self._world.unprepared:
+            is_early = self._world.now < pod.bound_at + SETUP_SECONDS
+            why = f"{pod.made.pod} is evicted while its node may still start it" * is_early
+            eviction = ev.Evicted(pod.made.pod, NEVER_STARTED)
         else:
             eviction, why = self.rights.judge(pod, raw["metadata"]["uid"])
             said = {one["reason"] for one in raw["status"].get("conditions", ()) if one["type"] == "DisruptionTarget"}

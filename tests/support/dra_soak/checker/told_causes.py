@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Member
-from dra_soak.checker.eviction_rights import DRAINED, EvictionRights
+from dra_soak.checker.eviction_rights import DRAINED, NEVER_STARTED, EvictionRights
 from dra_soak.checker.trouble import CALM_LAG, Trouble
 from dra_soak.stored import decision_of
 
@@ -19,6 +19,7 @@ CAUSES_OF_EVENTS = {
     "FaultyPodEvicted": ev.FAULTY,
     "CollidingPodEvicted": ev.COLLISION,
     ev.DRAINED: ev.DRAINED,
+    NEVER_STARTED: NEVER_STARTED,
 }
 PREEMPTED = re.compile(r"Preempted by .*\(reason: (\w+)\)")
 DETAILS = {
@@ -30,7 +31,7 @@ DETAILS = {
 }
 REMOVALS = {"its cost": {ev.EMPTY, ev.UNDERUTILIZED}, "had drifted": {ev.DRIFTED}, "had expired": {ev.EXPIRED}}
 """Both are by a phrase of a record's message."""
-NOTED = {ev.STALE, ev.FAULTY, ev.DRAINED}
+NOTED = {ev.STALE, ev.FAULTY, ev.DRAINED, NEVER_STARTED}
 AGAINST_WRITES = {"storm", "cut_off", "pause", "ambush"}
 RECORD_SECONDS = 60.0
 Faults = Iterator[tuple[str, str]]

@@ -6,13 +6,18 @@ from http import HTTPStatus
 from dra_histories.checker import events as ev
 from dra_histories.manifests import DRIVER
 from dra_soak.cluster_objects import BINDING_CONDITIONS
-from dra_soak.defects.defect_plans import DENIES, ERRS, FAILS_DEVICES, REJECTS, SILENT, Defect, DefectPlan
+from dra_soak.defects.defect_plans import DENIES, ERRS, FAILS_DEVICES, REJECTS, SILENT, UNPREPARED, Defect, DefectPlan
 from dra_soak.network import Network
 from dra_soak.stored import devices_of
 from dra_soak.world import SoakWorld
 
 ANSWER_SECONDS = 3.0
+KUBELET = {"kubeletVersion": "v1.37.2"}
 STATUS_CODES = {DENIES: HTTPStatus.FORBIDDEN, ERRS: HTTPStatus.INTERNAL_SERVER_ERROR}
+
+
+def _with_kubelet_version(raw: dict) -> dict:
+    return raw | {"status": raw["status"] | {"nodeInfo": KUBELET}} if raw["kind"] == "Node" else raw
 
 
 class SoakHardware:
@@ -26,7 +31,8 @@ class SoakHardware:
             self.add(name, defect)
         network.refusal_of = lambda node: STATUS_CODES.get(self._kind(node))
         world.rejects = lambda node: self._kind(node) == REJECTS
-        world.webhooks.append(self._with_conditions)
+        world.prepares = lambda node: self._kind(node) != UNPREPARED
+        world.webhooks += self._with_conditions, _with_kubelet_version
         world.stored.listen("ResourceClaim", self._claim_changed)
 
     def add(self, name: str, defect: Defect) -> None:
