@@ -46,6 +46,9 @@ def main(argv: Sequence[str] | None = None) -> int:
         sys.stderr.write(f"{InputProblem('standard output', 'file', '-', message)}\n")
         return UNUSABLE
     finally:
+        if argv is None:
+            # The process ends now, and Python would first look through all of its objects.
+            gc.freeze()
         gc.enable()
     return code
 
