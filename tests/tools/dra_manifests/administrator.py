@@ -1,23 +1,28 @@
 """Somebody with a shell, Helm, kubectl and `dra`, who installs the operator on a control plane without kubelets."""
 
+import atexit
 import os
+import shlex
+import socket
 import subprocess
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cache
 from pathlib import Path
 
 from dra_cluster.operators import BY_PROGRAM, PRELOADED, RunningOperator, run_all
+from dra_controlplane.folders import OwnedFolder
 from dra_controlplane.installation import OPERATOR_NAMESPACE, ROOT
+from dra_controlplane.process import guarded
 from dra_controlplane.server import ControlPlane
 from dra_docs import blocks
+from dra_manifests import forked_dra
 from dra_operating.processes import started
 from dra_tools.programs import program
 
 REGISTRY = "registry.example.com"
 HANG_SECONDS = 200
-DRA = f'dra() {{ "{sys.executable}" -m dra_cli "$@"; }}\n'
-DRA += f'dra-operator() {{ "{sys.executable}" -m dra_operator "$@"; }}\n'
 
 
 def documented(words: str, page: str = "docs/operate/install.md") -> str:
@@ -25,16 +30,50 @@ def documented(words: str, page: str = "docs/operate/install.md") -> str:
     return next(block for block in blocks(page, "sh") if words in block)
 
 
+@cache
+def _shell_functions() -> str:
+    """`dra` and `dra-operator` for bash. A line that sets PYTHONPATH gets a real start, with the code that it names."""
+    python = shlex.quote(sys.executable)
+    real = f'{python} -m dra_cli "$@"'
+    # On macOS a fork without exec is not safe.
+    forked = (
+        f'{python} -I -S {shlex.quote(forked_dra.__file__)} ask {_serve_dra()} "$@"'
+        if sys.platform == "linux"
+        else real
+    )
+    return (
+        f'dra() {{ if [ -n "${{PYTHONPATH-}}" ]; then {real}; else {forked}; fi; }}\n'
+        f'dra-operator() {{ {python} -m dra_operator "$@"; }}\n'
+    )
+
+
+def _serve_dra() -> str:
+    """Starts the process that `dra` is forked from; its address, as a word of the shell."""
+    folder = OwnedFolder()
+    atexit.register(folder.remove)
+    with socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(address := str(folder.path / "dra"))
+        listener.listen()
+        command = [*guarded(), sys.executable, "-m", forked_dra.__name__, "serve", str(listener.fileno())]
+        environment = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
+        server = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, pass_fds=(listener.fileno(),))
+    atexit.register(server.wait)
+    atexit.register(server.kill)
+    return shlex.quote(address)
+
+
 class Administrator:
     """Works in the project's folder, with a home of its own."""
 
     def __init__(self, plane: ControlPlane) -> None:
         self.plane, self.api = plane, plane.client()
+        self._functions = _shell_functions()
         home = plane.folder / "home"
         home.mkdir()
         for name in ("helm", "kubectl"):
             (home / name).symlink_to(program(name))
-        inherited = {key: value for key, value in os.environ.items() if not key.startswith(("XDG_", "HELM_", "KUBE"))}
+        left_out = ("XDG_", "HELM_", "KUBE", "PYTHONPATH")
+        inherited = {key: value for key, value in os.environ.items() if not key.startswith(left_out)}
         self._environment = inherited | {
             "HOME": str(home),
             "PATH": f"{home}{os.pathsep}{os.environ['PATH']}",
@@ -44,7 +83,7 @@ class Administrator:
 
     def attempt(self, commands: str) -> subprocess.CompletedProcess[str]:
         """Runs lines of bash up to the first that fails. Raises `TimeoutExpired` if they hang."""
-        command = ["bash", "-euo", "pipefail", "-c", DRA + commands]
+        command = ["bash", "-euo", "pipefail", "-c", self._functions + commands]
         return subprocess.run(
             command, cwd=ROOT, env=self._environment, capture_output=True, text=True, check=False, timeout=HANG_SECONDS
         )
