@@ -9,8 +9,6 @@ from types import SimpleNamespace
 import pytest
 
 from dra_cases.command import dra
-from dra_checkout import ROOT, git
-from dra_checkout.other_commits import unpacked
 from dra_cluster.mirror import PODS
 from dra_controlplane.build import is_at_least
 from dra_controlplane.client import path_of
@@ -18,20 +16,18 @@ from dra_defaults.operator_pods import variables_for
 from dra_defaults.site import IMAGE, new_site
 from dra_defaults.story import played_on
 from dra_defaults.workloads import KUBE, OURS, QUEUE, annotated, job, labelled, pod
+from dra_releases.checkouts import tree_of
 
 RELEASE = "4e3c2ad0"
 OLD_IMAGE = f"{IMAGE}-{RELEASE}"
 SLICE, INTEL = "nvidia.com/mig-1g.10gb", "gpu.intel.com/xe"
 
-pytestmark = [
-    pytest.mark.controlplane,
-    pytest.mark.skipif(not git(ROOT, "cat-file", "-t", RELEASE), reason=f"needs the commit {RELEASE} in git's history"),
-]
+pytestmark = pytest.mark.controlplane
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory):
-    unpacked(RELEASE, tree := tmp_path_factory.mktemp("release"))
+def site():
+    tree = tree_of(RELEASE)
     # Otherwise each role would compile it for itself.
     importing = [sys.executable, "-c", "import dra_operator.program"]
     with (

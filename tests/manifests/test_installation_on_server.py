@@ -17,7 +17,7 @@ from dra_controlplane.server import ControlPlane, service_account_token
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import REGISTRY, Administrator, documented
 from dra_manifests.chart import CHART
-from dra_releases.checkouts import unpacked
+from dra_releases.checkouts import tree_of
 from dra_scheduling import __version__
 
 pytestmark = pytest.mark.controlplane
@@ -62,9 +62,9 @@ def admin() -> Iterator[Administrator]:
 
 
 @pytest.fixture(scope="module")
-def release(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def release() -> Path:
     """The code and manifests of the last release."""
-    return unpacked(RELEASE, tmp_path_factory.mktemp("release"))
+    return tree_of(RELEASE)
 
 
 def add_gpus(api: ApiClient, count: int) -> None:
@@ -275,9 +275,9 @@ def installed_after(admin: Administrator, command: str) -> tuple[str, str]:
 
 @pytest.mark.parametrize("installer", ["helm", "dra install"])
 def test_the_commands_of_the_page_on_upgrading_lead_from_a_release_and_back(
-    installer: str, admin: Administrator, tmp_path: Path
+    installer: str, admin: Administrator
 ) -> None:
-    older, page = unpacked("c77631dd", tmp_path), "docs/operate/upgrading.md"
+    older, page = tree_of("c77631dd"), "docs/operate/upgrading.md"
     if installer == "helm":
         install = f"cd {older}; {documented('--create-namespace').strip()} --set settings.DRA_EVICTION=report"
         upgrade, back = documented("helm upgrade", page), documented("helm rollback", page)

@@ -11,7 +11,7 @@ from dra_controlplane.installation import await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import Administrator, documented
-from dra_releases.checkouts import unpacked
+from dra_releases.checkouts import tree_of
 
 pytestmark = pytest.mark.controlplane
 
@@ -50,8 +50,8 @@ def would_be_admitted(admin, value):
 
 
 @pytest.mark.parametrize("flags", ["", "--tenants"])
-def test_it_names_the_pods_whose_successors_are_refused(flags, tmp_path):
-    older = unpacked("4e3c2ad0", tmp_path)
+def test_it_names_the_pods_whose_successors_are_refused(flags):
+    older = tree_of("4e3c2ad0")
     with ControlPlane() as plane:
         admin = Administrator(plane)
         install = BY_KUBECTL.replace(" | ", f" {flags} | ")

@@ -1,19 +1,24 @@
 """The code and manifests of an earlier release, from the history of this checkout."""
 
-import shutil
-import subprocess
 from pathlib import Path
 
 import pytest
 
-from dra_controlplane.installation import ROOT
+from dra_checkout import ROOT, git
+from dra_checkout.other_commits import unpacked
+from dra_controlplane.go_build import cache_root, only_one_builder
 
 
-def unpacked(commit: str, folder: Path) -> Path:
-    """Return the folder, filled with them. Skips the test in a checkout without that commit."""
-    command = ["git", "archive", commit, "crds", "manifests", "scheduling", "binder", "operator"]
-    packed = subprocess.run(command, cwd=ROOT, capture_output=True, check=False) if shutil.which("git") else None
-    if packed is None or packed.returncode != 0:
+def tree_of(commit: str) -> Path:
+    """Return a folder with them, which nobody may change. Skips the test in a checkout without that commit.
+
+    It is kept in the cache, since compiling a release's modules takes longer than the commands that tests run there.
+    """
+    if not git(ROOT, "cat-file", "-t", commit):
         pytest.skip(f"the commit {commit} is not in the history of this checkout")
-    subprocess.run(["tar", "-x", "-C", folder], input=packed.stdout, check=True)
-    return folder
+    tree = cache_root() / "releases" / commit
+    with only_one_builder(tree.parent, print):
+        if not tree.exists():
+            unpacked(commit, unfinished := tree.with_suffix(".unfinished"))
+            unfinished.rename(tree)
+    return tree
