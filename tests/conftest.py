@@ -29,6 +29,7 @@ pytest_plugins = (
     "dra_pytest.durations",
     "dra_pytest.file_queue",
     "dra_pytest.hangs",
+    "dra_pytest.huge_pages",
 )
 # They need programs of their own, and run only where their folder is named, as their targets of `make` do.
 collect_ignore = ["e2e", "workloads", "machines", "nvidia"]

@@ -15,6 +15,7 @@ from dra_controlplane.build import build_programs, version_without_compiler
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.process import guarded
 from dra_oracle.build import OracleError
+from dra_pytest import huge_pages
 from dra_test import builds
 
 UNIT, BUILD, SERVER = "tests without a server", "build", "tests on the real server"
@@ -90,7 +91,8 @@ def run_halves(halves: Sequence[str], servers: str, arguments: Sequence[str], ti
 
 def _pytest(*arguments: str, output: int | None = None, kubernetes: str = "") -> int:
     # The workers fill the cores already, and Go's idle threads spin. What needs building is built outside of pytest.
-    environment = {"GOMAXPROCS": "1", **os.environ} | ({"DRA_KUBERNETES": kubernetes} if kubernetes else {})
+    environment = {"GOMAXPROCS": "1", **huge_pages.VARIABLES, **os.environ}
+    environment |= {"DRA_KUBERNETES": kubernetes} if kubernetes else {}
     command = [*guarded(), sys.executable, "-P", "-m", "pytest", *arguments]
     with subprocess.Popen(command, env=environment, stdout=output) as process:
         try:
