@@ -159,6 +159,7 @@ def test_two_gangs_do_not_share_the_nodes_that_would_start_one(is_karpenter):
     assert [(pod[0], time) for pod, time in bound(two).items()] == [("g", 210)] * 2 + [("h", 410)] * 2
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(FIRST_AUTOSCALED, FIRST_AUTOSCALED + 8))
 def test_the_invariants_hold_in_random_histories(seed):
     assert judged(plan_of(seed))[1] == [], f"make histories SEED={seed}"

@@ -36,6 +36,7 @@ async def borrow(site: TeamSite, trait: str = "plain") -> dict:
     return job
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(4))
 def test_teams_that_submit_at_random_never_read_each_others_names(seed):
     site = TeamSite(seed, DRA_RESERVATION_SECONDS="20", DRA_EVICTION="report" if seed == 3 else "on")

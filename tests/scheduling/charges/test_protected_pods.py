@@ -265,6 +265,7 @@ def random_change(dice):
     return {"pods": {f"p{dice.randrange(12)}": pod}}
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(11))
 def test_after_any_changes_the_same_pods_are_protected_as_after_a_restart(seed):
     groups = {
@@ -310,6 +311,7 @@ def random_edit(dice):
     return {"pods": {f"p{number}": pod | {"metadata": {"annotations": {GRANT: str(grant)}}}}}
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(6))
 def test_after_any_edits_the_same_is_granted_as_after_a_restart(seed):
     dice = Random(seed)

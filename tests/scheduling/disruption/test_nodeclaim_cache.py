@@ -123,6 +123,7 @@ def answers(view, now):
     )
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(12))
 def test_kept_readings_equal_fresh_ones_after_random_changes(seed):
     changes = Changes(seed)

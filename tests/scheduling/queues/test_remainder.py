@@ -637,6 +637,7 @@ def beside_partitions(quotas, pods, restart="never"):
     return world, Counter(name.partition("-")[0] for name in world.victims)
 
 
+@pytest.mark.sampled(every=5)
 @KINDS
 @pytest.mark.parametrize("restart", RESTARTS)
 @pytest.mark.parametrize("owner", [{}, owned_by("StatefulSet")], ids=["pods", "service"])

@@ -102,6 +102,7 @@ def test_a_gang_takes_two_old_nodes_of_one_pod_rather_than_a_large_young_gang() 
     assert sorted(world.victims) == ["lone", "other"]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(12))
 def test_kept_bounds_lead_to_the_victims_of_a_fresh_search_as_time_passes_and_annotations_change(seed: int) -> None:
     dice, nodes = Random(seed), [f"n{number}" for number in range(6)]

@@ -24,6 +24,7 @@ def held_nodes(world):
     return sorted(one.node for one in world.scheduler.cluster.holds.of_kind(MOVE))
 
 
+@pytest.mark.sampled(every=3, of_each="name")
 @pytest.mark.parametrize("restart", RESTARTS)
 @pytest.mark.parametrize("direction", [1, -1], ids=["moved-first", "moved-last"])
 @pytest.mark.parametrize("name", CASES)

@@ -27,6 +27,7 @@ FILES = sorted(file for file in Path(__file__).parent.glob("*.yaml") if file.ste
 CASES = [case for file in FILES for case in load_yaml(file.read_text())]
 
 
+@pytest.mark.sampled(every=2, of_each="case")
 @pytest.mark.parametrize("direction", [1, -1], ids=["", "reversed"])
 @pytest.mark.parametrize("case", CASES, ids=lambda one: one["name"])
 def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:

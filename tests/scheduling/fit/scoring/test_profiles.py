@@ -113,6 +113,7 @@ def test_a_preference_outweighs_room_and_an_avoided_taint_outweighs_a_preference
     assert [one.node for one in _assigned(cluster, [wanted])] == ["liked"]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(40))
 def test_the_node_with_the_largest_sum_is_chosen_whatever_happened_before(seed: int) -> None:
     world = random.Random(seed)

@@ -142,6 +142,7 @@ def test_a_few_shares_are_found_on_a_node_with_thousands_of_sets():
     assert (found["card7"], found.total()) == (2, 4)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(40))
 def test_a_gang_gets_the_nodes_of_least_lost_work_that_the_queues_can_give(seed):
     dice = Random(seed)

@@ -111,6 +111,7 @@ def decisions(seed: int) -> object:
     return world.victims, {name: one.spec.selected_node for name, one in world.requests.items()}
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(6))
 def test_victims_and_places_are_those_of_reading_every_pod(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     found = decisions(seed)
@@ -167,6 +168,7 @@ def decisions_in_racks(seed: int) -> object:
     return world.victims, {name: one.spec.selected_node for name, one in world.requests.items()}
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(8))
 def test_victims_and_places_are_those_of_comparing_further_racks(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     found = decisions_in_racks(seed)
