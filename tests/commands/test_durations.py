@@ -52,6 +52,7 @@ def test_files_without_a_record_start_first_and_then_the_long_ones(tmp_path: Pat
     record(tmp_path, json.dumps({"test_brief.py": 1, "test_long.py": 9}))
     files = {
         "test_new_patient.py": f"import pytest\npytestmark = pytest.mark.timeout(900)\n{ONE}",
+        "test_new_slow.py": f"import pytest\npytestmark = pytest.mark.slow\n{TWO}",
         "test_new_few.py": ONE,
         "test_new_many.py": TWO,
         "test_long.py": ONE,

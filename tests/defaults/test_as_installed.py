@@ -24,7 +24,7 @@ from dra_defaults.story import played_on
 from dra_defaults.teams import why_waiting
 from dra_defaults.workloads import GPU, GRACE_SECONDS, KUBE, OURS, QUEUE, annotated, deployment, job, labelled, pod
 
-pytestmark = pytest.mark.controlplane
+pytestmark = [pytest.mark.controlplane, pytest.mark.slow]
 
 HAS_MUTATION = is_at_least("1.36")
 with_mutation = pytest.mark.since("1.36", "MutatingAdmissionPolicy")

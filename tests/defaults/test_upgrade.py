@@ -22,7 +22,7 @@ RELEASE = "4e3c2ad0"
 OLD_IMAGE = f"{IMAGE}-{RELEASE}"
 SLICE, INTEL = "nvidia.com/mig-1g.10gb", "gpu.intel.com/xe"
 
-pytestmark = pytest.mark.controlplane
+pytestmark = [pytest.mark.controlplane, pytest.mark.slow]
 
 
 @pytest.fixture(scope="module")

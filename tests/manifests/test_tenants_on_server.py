@@ -23,7 +23,7 @@ from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import OPERATOR_NAMESPACE, Administrator, documented
 from dra_scheduling.settings.tenant_inputs import TENANT_INPUTS, Guard, TenantInput, Where
 
-pytestmark = pytest.mark.controlplane
+pytestmark = [pytest.mark.controlplane, pytest.mark.slow]
 
 QUEUE = "kai.scheduler/queue"
 # No kubelet makes a pod ready here.

@@ -18,7 +18,11 @@ from dra_controlplane.waiting import wait_until
 from dra_manifests.chart import WITHOUT_CRDS, render
 from dra_tools.programs import program
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.since("1.36", "DRAListTypeAttributes, MutatingAdmissionPolicy")]
+pytestmark = [
+    pytest.mark.controlplane,
+    pytest.mark.slow,
+    pytest.mark.since("1.36", "DRAListTypeAttributes, MutatingAdmissionPolicy"),
+]
 
 LEASES = "coordination.k8s.io/v1/leases"
 DEPLOYMENTS = "apps/v1/deployments"

@@ -26,7 +26,7 @@ def pytest_configure_node(node: WorkerController) -> None:
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Files without a record come first: those that ask for a longer time-out, then those with fewer tests.
+    """Files without a record come first: those with a longer time-out, then those marked `slow`, then by fewer tests.
 
     On the real server, the files with few tests are the installations and demos, which take minutes.
     """
@@ -37,9 +37,10 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     for item in items:
         files[file_of(item.nodeid)].append(item)
 
-    def length(file: str) -> tuple[float, float, int]:
+    def length(file: str) -> tuple[float, float, bool, int]:
         timeouts = (mark.args[0] for item in files[file] for mark in item.iter_markers("timeout") if mark.args)
-        return durations.get(file, inf), max(timeouts, default=0), -len(files[file])
+        is_slow = all(item.get_closest_marker("slow") for item in files[file])
+        return durations.get(file, inf), max(timeouts, default=0), is_slow, -len(files[file])
 
     items[:] = [item for file in sorted(files, key=length, reverse=True) for item in files[file]]
 
