@@ -68,6 +68,12 @@ def crashed_with_tainted(*gpus):
     return [A, node, *gang, 10, node._replace(tainted=gpus), ev.Acted("crash", "v1"), ev.Gone("v1"), 70, *stale("v0")]
 
 
+def roles(*started):
+    leaders = (ev.Created(role, "s", role, 1, role=role) for role in started)
+    return [ev.Submitted("s"), *leaders, *(ev.Bound(role, "n") for role in started)]
+
+
+SUBMITTING = [*running("r", 4, has_submitter=True), 10, ev.Created("submitter", "r", "r/submitter", 1, ev.SUBMITTER)]
 GANG = running("v", 2, queue="a")
 GUARDED = running("v", 3, minimum=1, queue="a", budget=3)
 RAISED = [*running("v", 2, minimum=1), 10, ev.Needs("v", {"": 2})]
@@ -763,6 +769,10 @@ CASES = SERVICE_CASES | {
     "it is to go after that": ("", [ev.Upkeep(freeze=FREEZE), 3600, MARKED]),
     "a GPU is given away in the grace period of a forced deletion": ("forced", [*FORCED, 100, SUCCESSOR]),
     "that is over": ("", [*FORCED, 250, SUCCESSOR]),
+    "one role starts without the other": ("roles", [*roles("decode"), 5, LATER]),
+    "both start together": ("", [*roles("decode", "prefill"), 5, LATER]),
+    "a submitter has no room beside its cluster": ("submit", [*SUBMITTING, 60, LATER]),
+    "its node was cordoned": ("", [*SUBMITTING, NODE._replace(is_cordoned=True), 60, LATER]),
     "a job within its quota waits for a pod without GPUs": ("strand", [*stranded(), 200, LATER]),
     "that pod is not preemptible": ("", [*stranded(priority=100), 400, ev.Stopped()]),
     "the job is above its quota": ("", [*stranded(gpus=3), 400, ev.Stopped()]),

@@ -16,6 +16,7 @@ from dra_histories.guest_plans import FIRST_GUESTS
 from dra_histories.mixed_plans import FIRST_AGED, FIRST_MIXED, mixed_plan, plan_of
 from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.node_fault_plans import FIRST_NODE_FAULTS
+from dra_histories.partner_plans import FIRST_PARTNERS
 from dra_histories.plans import COSCHEDULING, KINDS, KUEUE, VERBS, VOLCANO, Plan, Step, Wish, random_plan
 from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.service_plans import FIRST_PLATFORMS, FIRST_SERVICES
@@ -125,6 +126,33 @@ def test_a_scheduler_that_misreads_the_fault_of_a_node_is_found(monkeypatch, nam
     plain = (seed for seed in range(FIRST_NODE_FAULTS, FIRST_NODE_FAULTS + 200) if seed % 7 in {0, 4})
 
     assert any(text in one.text for seed in plain for one in judged(plan_of(seed))[1])
+
+
+def test_they_hold_for_disaggregated_sets_and_ray_jobs():
+    played = {seed: judged(plan_of(seed)) for seed in range(FIRST_PARTNERS, FIRST_PARTNERS + sample_size(18))}
+    started = " ".join(
+        event.pod for history, _ in played.values() for _, event in history if isinstance(event, ev.Bound)
+    )
+
+    assert {seed: found for seed, (_, found) in played.items() if found} == {}
+    assert all(part in started for part in ("prefill", "decode", ev.SUBMITTER))
+
+
+@pytest.mark.parametrize(
+    ("name", "invariant"), [("ray._submitter", "submit"), ("disaggregated_set.DisaggregatedSets.role_place", "roles")]
+)
+def test_a_scheduler_that_starts_one_partner_without_the_other_is_found(monkeypatch, name, invariant):
+    wishes = {
+        "submit": (Wish("pair", "RayJob", head_gpus=1, size=2, warm_up=100), Wish("other", "Deployment", size=2)),
+        "roles": (Wish("other", "Deployment", size=2), Wish("pair", "Disaggregated", size=2)),
+    }[invariant]
+    steps = tuple(Step(10 * index, "submit", wish.name) for index, wish in enumerate(wishes))
+    plan = Plan((ev.NodeSet("n0", 4),), (), wishes, steps)
+    assert judged(plan)[1] == []
+
+    monkeypatch.setattr(f"dra_scheduling.jobs.families.{name}", lambda *_: None)
+
+    assert invariant in {found.invariant for found in judged(plan)[1]}
 
 
 def test_they_hold_on_day_two():

@@ -20,6 +20,7 @@ from dra_histories.idle_plans import FIRST_IDLE
 from dra_histories.mixed_plans import FIRST_AGED, FIRST_MIXED, plan_of
 from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.node_fault_plans import FIRST_NODE_FAULTS
+from dra_histories.partner_plans import FIRST_PARTNERS
 from dra_histories.put_off_plans import FIRST_PUT_OFF
 from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.service_plans import FIRST_PLATFORMS, FIRST_SERVICES
@@ -65,7 +66,7 @@ def with_mixed(seeds: range) -> Iterator[int]:
         if seed < FIRST_MIXED and seed % 8 == 6:
             yield FIRST_TWO_WAYS + seed // 8
         if seed < FIRST_MIXED and seed % 8 == 4:
-            yield FIRST_IDLE + seed // 8
+            yield from (FIRST_IDLE + seed // 8, FIRST_PARTNERS + seed // 8)
         if seed < FIRST_MIXED:
             yield OTHER_SORTS[seed % 8] + seed // 8
 

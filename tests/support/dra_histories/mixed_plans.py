@@ -16,6 +16,7 @@ from dra_histories.idle_plans import FIRST_IDLE, with_idleness
 from dra_histories.model_plans import FIRST_MODELS, contested_plan, with_models
 from dra_histories.namespace_plans import with_namespace_queue
 from dra_histories.node_fault_plans import FIRST_NODE_FAULTS, with_node_faults
+from dra_histories.partner_plans import FIRST_PARTNERS, partner_plan
 from dra_histories.plans import Plan, Step, Wish, leaves_of, random_plan, random_queues, random_steps, random_wish
 from dra_histories.put_off_plans import FIRST_PUT_OFF, with_further_sets
 from dra_histories.rival_plans import FIRST_SHARED, crowded_plan, with_rival
@@ -40,7 +41,9 @@ VERBS = {"crash": 2, "scale": 1, "quota": 1, "lose": 1, "cordon": 1, "die": 3, "
 MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 
 
-def plan_of(seed: int) -> Plan:
+def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
+    if seed >= FIRST_PARTNERS:
+        return partner_plan(seed)
     if seed >= FIRST_WEEK:
         return week_plan(seed)
     if seed >= FIRST_PUT_OFF:

@@ -14,12 +14,13 @@ from dra_histories.checker.rest import changed_at, rest_begins
 from dra_histories.chores import queue_edits
 from dra_histories.chores.fleet import EDIT_POOL, Fleet
 from dra_histories.controllers.deployments import Deployment
+from dra_histories.controllers.disaggregated_sets import DisaggregatedSet
 from dra_histories.controllers.jobs import BatchJob
 from dra_histories.controllers.jobset import JobSet
 from dra_histories.controllers.lws import LeaderWorkerSet
 from dra_histories.controllers.mpi import MpiJob
 from dra_histories.controllers.pods import LonePod, Notebook, PodsOfGroup, Stream
-from dra_histories.controllers.ray import RayCluster, RayService
+from dra_histories.controllers.ray import RayCluster, RayJob, RayService
 from dra_histories.controllers.serving_platforms import KnativeService, MultiNodeService
 from dra_histories.controllers.spark import SparkApplication
 from dra_histories.controllers.stateful_sets import StatefulSet
@@ -52,10 +53,12 @@ CONTROLLERS = {
     "Job": BatchJob,
     "Gang": BatchJob,
     "Ray": RayCluster,
+    "RayJob": RayJob,
     "RayService": RayService,
     "MPI": MpiJob,
     "JobSet": JobSet,
     "LWS": LeaderWorkerSet,
+    "Disaggregated": DisaggregatedSet,
     "Notebook": Notebook,
     "Spark": SparkApplication,
     "Stream": Stream,

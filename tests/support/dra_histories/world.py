@@ -27,7 +27,16 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import ContainerState, ContainerStateRunning, ContainerStatus, Node, Pod, PodCondition
 from dra_scheduling.wire import key_of, read, write
 
-CUSTOM_KINDS = {"JobSet", "LeaderWorkerSet", "RayCluster", "RayService", "MPIJob", "Service"}
+CUSTOM_KINDS = {
+    "JobSet",
+    "LeaderWorkerSet",
+    "DisaggregatedSet",
+    "RayCluster",
+    "RayJob",
+    "RayService",
+    "MPIJob",
+    "Service",
+}
 OWNER_KINDS = ("Job", "StatefulSet", "Deployment", *sorted(CUSTOM_KINDS))
 
 

@@ -12,6 +12,7 @@ from dra_histories.mixed_plans import MONTH, mixed_plan, resident
 from dra_histories.model_plans import FIRST_MODELS, contested_plan, with_models
 from dra_histories.namespace_plans import with_namespace_queue
 from dra_histories.node_fault_plans import FIRST_NODE_FAULTS, with_node_faults
+from dra_histories.partner_plans import FIRST_PARTNERS, partner_plan
 from dra_histories.plans import (
     ANNOTATION,
     COSCHEDULING,
@@ -165,6 +166,8 @@ class SoakPlan(NamedTuple):
 
 
 def soak_plan(seed: int) -> SoakPlan:
+    if seed >= FIRST_PARTNERS:
+        return _history(seed, partner_plan(seed))
     if seed >= FIRST_DEFECTS:
         return _defects(seed)
     plan = _chores(seed) if seed >= FIRST_CHORES else _of_range(seed)

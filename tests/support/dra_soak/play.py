@@ -46,6 +46,11 @@ LONGEST_WATCH = 8 * 3600.0
 """Timers, and the changes that they bring, may put off the rest for so long."""
 OUTAGES = {"driver": 0.0, "dud": 600.0} | dict.fromkeys(PROVISIONER_VERBS, 0.0)
 """The steps that keep GPUs away, with the seconds that they may do so after their own: an InstanceType's back-off."""
+RARE_KINDS = {
+    "RayService": custom_kind("ray.io/v1", "RayService", has_status=True),
+    "RayJob": custom_kind("ray.io/v1", "RayJob", has_status=True),
+    "Disaggregated": custom_kind("disaggregatedset.x-k8s.io/v1", "DisaggregatedSet", has_status=True),
+}
 KINDS_OF_SOURCES = {
     KUEUE: custom_kind(KUEUE_API, "Workload"),
     KUBERNETES: custom_kind(GROUPS, "PodGroup", has_status=True),
@@ -91,8 +96,8 @@ class _Game:
             server.version = {"major": "1", "minor": "38"}  # With more gates on.
         for source in sorted({one.source for one in plan.wishes} & KINDS_OF_SOURCES.keys()):
             server.serve(KINDS_OF_SOURCES[source])
-        if any(one.kind == "RayService" for one in plan.wishes):
-            server.serve(custom_kind("ray.io/v1", "RayService", has_status=True))
+        for kind in sorted({wish.kind for wish in plan.wishes} & RARE_KINDS.keys()):
+            server.serve(RARE_KINDS[kind])
         stored = Stored(server, self._loop.wall_time)
         self._world = SoakWorld(self._loop, stored, Random(f"world {plan.seed}"), plan.sharing, plan.optional_classes)
         self._checker = SoakChecker(self._world, self._counts, dict(plan.settings))

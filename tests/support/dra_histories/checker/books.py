@@ -102,6 +102,11 @@ class Gang:
         return bool(pods := self.running) and has(pods, self.floor)
 
     @property
+    def awaits_submitter(self) -> bool:
+        """Whether it starts only with room for a pod of which the history has not told yet."""
+        return self.workload.has_submitter and self.name == self.workload.workload and not self.running
+
+    @property
     def is_stuck(self) -> bool:
         """Whether its leader runs and never gets ready, which looks like a slow start."""
         return bool(self.needs.later) and [one.runs and one.made.is_broken for one in self.members] == [True]
@@ -432,8 +437,14 @@ class Books:
     @property
     def waiting_gangs(self) -> list[Gang]:
         """The gangs with pods that wait for our scheduler."""
-        gangs = dict.fromkeys(one.gang for one in self.pods.values() if not (one.node or self.may_be_paused(one.gang)))
+        gangs = dict.fromkeys(one.gang for one in self.pods.values() if not one.node and self.is_owed_start(one.gang))
         return [one for one in gangs if not one.workload.is_rivals and one.workload.workload not in self.refused]
+
+    def is_owed_start(self, gang: Gang) -> bool:
+        """Whether room for its own pods is all that it needs."""
+        first = self.gangs.get(gang.workload.first_gang, gang)
+        is_behind = first is not gang and not first.is_whole
+        return not (is_behind or gang.awaits_submitter or self.may_be_paused(gang))
 
     @property
     def promised(self) -> list[Member]:

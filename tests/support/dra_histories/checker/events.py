@@ -232,9 +232,14 @@ class Submitted(NamedTuple):
     """Nobody replaces its pods."""
     is_ordered: bool = False
     """It is a StatefulSet with the policy `OrderedReady`."""
+    first_gang: str = ""
+    """Of a DisaggregatedSet, the first replicas of its two roles. Its other gangs start after that."""
+    has_submitter: bool = False
 
 
 SMALL_SECONDS = 600
+SUBMITTER = "submitter"
+"""The part of a RayJob that is created once its cluster runs."""
 
 
 class Needs(NamedTuple):
@@ -266,6 +271,8 @@ class Created(NamedTuple):
     is_broken: bool = False
     """It never gets ready."""
     ordinal: int = 0
+    role: str = ""
+    """In a DisaggregatedSet, the role whose replica it leads."""
 
 
 class Bound(NamedTuple):

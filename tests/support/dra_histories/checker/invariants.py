@@ -12,6 +12,7 @@ from dra_histories.checker.last_retries import LastRetries
 from dra_histories.checker.launches import Launches
 from dra_histories.checker.maintenance import Maintenance
 from dra_histories.checker.node_faults import node_fault_violations
+from dra_histories.checker.partners import Partners
 from dra_histories.checker.pauses import Pauses
 from dra_histories.checker.places import Places
 from dra_histories.checker.promise.reader import PROMISE
@@ -63,6 +64,8 @@ INVARIANTS = {
     "retire": "an expired or drifted node takes no new pods, keeps its jobs for its grace period, and then goes",
     "freeze": "no node is taken away while a budget's schedule forbids it",
     "forced": "a force-deleted pod's GPUs are held for its grace period",
+    "roles": "no role of a DisaggregatedSet starts a replica while the other has none",
+    "submit": "a RayJob's submitter finds room beside its cluster",
     PROMISE: "a job within its quota is never late, and no eviction is wrongful",
 }
 UNREST = "rest", "the cluster is still changing"
@@ -106,7 +109,7 @@ class _Reader:
         self._maintenance = Maintenance(self._books)
         self._order = VictimOrder(self._books)
         self._removals, self._forced = Removals(self._books), ForcedDeletions(self._books)
-        self._cards = Cards()
+        self._cards, self._partners = Cards(), Partners(self._books)
         self._acted_at = self._disturbed_at = 0.0
         self._in_part: dict[Gang, float] = {}
         self._awaits: dict[Gang, float] = {}
@@ -115,7 +118,7 @@ class _Reader:
     def read(self, time: float, kind: type, events: list) -> Iterator[tuple[str, str]]:
         """Take in the events of one kind and moment: a gang is bound, or evicted, by several."""
         books = self._books
-        yield from self._waits.until(time)
+        yield from chain(self._waits.until(time), self._partners.faults(time))
         books.now = time
         # Only the time that a gang has really awaited victims is excused.
         self._in_part = {gang: max(since, min(time, self._awaits[gang])) for gang, since in self._in_part.items()}
@@ -138,8 +141,8 @@ class _Reader:
             yield from chain(self._removals.see(event), self._forced.see(event))
             yield from self._retries.see(event)
             yield from self._launches.see(event)
-            self._waits.see(event)
-            self._order.see(event)
+            for reader in (self._waits, self._order, self._partners):
+                reader.see(event)
             books.add(event)
         if books.machines_left() + books.spare_machines() < 0:
             yield "limit", "the NodePool has more nodes than its limit"

@@ -86,7 +86,7 @@ def idle_faults(
     names = (name for node, pods in reserved if node.startswith(IN_QUEUES) for name in pods)
     in_queues = {books.pods[name].gang for name in names if name in books.pods and not books.pods[name].node}
     held = books.held.places if any(one.is_stuck for one in books.gangs.values()) else ()
-    for gang in (one for one in books.gangs.values() if not (one.workload.is_rivals or books.may_be_paused(one))):
+    for gang in (one for one in books.gangs.values() if not one.workload.is_rivals and books.is_owed_start(one)):
         own = {one.made.pod for one in gang.members}
         closed = {node for node, pods in reserved if own.isdisjoint(pods)} | {one.node for one in held}
         ahead = {one for one in in_queues if one is not gang}

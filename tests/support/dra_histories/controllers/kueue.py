@@ -27,10 +27,11 @@ class Admissions:
 
     def marked(self, made: ev.Created, meta: dict) -> dict:
         """Return a pod's metadata with what Kueue adds at the admission."""
-        if made.gang not in self._counts:
-            self.admit(made.gang, {made.part: 1})
+        gang = made.workload if made.part == ev.SUBMITTER else made.gang
+        if gang not in self._counts:
+            self.admit(gang, {made.part: 1})
         labels = meta["labels"] | {f"{PREFIX}podset": made.part or "main"}
-        return meta | {"labels": labels, "annotations": meta["annotations"] | {f"{PREFIX}workload": _name(made.gang)}}
+        return meta | {"labels": labels, "annotations": meta["annotations"] | {f"{PREFIX}workload": _name(gang)}}
 
     def set_taken_back(self, *, is_taken_back: bool) -> None:
         self.is_taken_back, self._since = is_taken_back, self._world.now

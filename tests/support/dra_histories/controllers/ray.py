@@ -2,6 +2,7 @@
 
 from dra_histories.checker import events as ev
 from dra_histories.controllers.workload import Workload
+from dra_histories.world import LivePod
 
 
 class RayCluster(Workload):
@@ -59,3 +60,48 @@ class RayService(RayCluster):
 
     def _labels(self) -> dict[str, str]:
         return {"ray.io/cluster": f"{self.name}-c", "ray.io/serve": "true"}
+
+
+class RayJob(RayCluster):
+    """Its submitter is as large as its head, and is created once all pods of the cluster are ready."""
+
+    def __init__(self, world, wish) -> None:
+        super().__init__(world, wish)
+        self._raw: dict = {}
+        self._batch_job: dict | None = None
+
+    def sync(self) -> None:
+        super().sync()
+        wish, template = self.wish, self.template(self.wish.head_gpus, "Never")
+        if self._batch_job is None and sum(pod.is_ready for pod in self.pods) > wish.size * wish.copies:
+            spec = {"template": template, "backoffLimit": 100}
+            self._batch_job = self.save("batch/v1", "Job", self.name, self._raw, spec=spec)
+        if self._batch_job is not None and self._submitter() is None:
+            name = f"{self.name}-submitter-{next(self.serial)}"
+            gang = f"{self.name}/{ev.SUBMITTER}"
+            self.world.note(ev.Needs(gang, {ev.SUBMITTER: 1}))
+            self.create(ev.Created(name, self.name, gang, wish.head_gpus, ev.SUBMITTER), template, self._batch_job)
+
+    def worker(self) -> LivePod | None:
+        return pod if (pod := self._submitter()) and pod.is_ready else None
+
+    def finish(self) -> None:
+        if pod := self.worker():
+            self.world.end(pod, "Succeeded")
+            self.world.delete_owner(self.name)
+            self.end()
+
+    def _submitter(self) -> LivePod | None:
+        return next((pod for pod in self.pods if pod.made.part == ev.SUBMITTER), None)
+
+    def _save_cluster(self, spec: dict, least: int) -> dict:
+        wish = self.wish
+        admitted = {"head": 1, "worker": wish.size * wish.copies, ev.SUBMITTER: 1}
+        self.needs(self.name, {"head": 1, "worker": least * wish.copies}, admitted=admitted)
+        own = {"rayClusterSpec": spec, "submitterPodTemplate": self.template(wish.head_gpus, "Never")}
+        status = {"jobDeploymentStatus": "Running" if self._batch_job else "Initializing"}
+        self._raw = self.save("ray.io/v1", "RayJob", self.name, spec=own, status=status)
+        return self.save("ray.io/v1", "RayCluster", f"{self.name}-c", self._raw, {"labels": self.top_labels}, spec=spec)
+
+    def _labels(self) -> dict[str, str]:
+        return {"ray.io/cluster": f"{self.name}-c"}

@@ -23,13 +23,15 @@ from dra_scheduling.model.ids import ObjectKey
 
 RUN_TIME = "dra-scheduler.dev/expected-run-time"
 SERVICES = {"Deployment", "StatefulSet", "LWS", "RayService", "Notebook", "KServe", "Knative"}
-GANGS = {"LWS", "Ray", "RayService", "MPI", "JobSet", "KServe"}
+GANGS = {"LWS", "Ray", "RayJob", "RayService", "MPI", "JobSet", "KServe"}
 BARE = {"Pod", "System", "Notebook", "Group"}
 SEMI = "semi-preemptible"
 
 
 class Workload:
     """A kind implements `sync`, which brings its objects and pods up to `wish`."""
+
+    first_gang = ""
 
     def __init__(self, world: World, wish: Wish) -> None:
         self.world, self.wish, self.name = world, wish, wish.name
@@ -81,6 +83,8 @@ class Workload:
                 comes_back=wish.kind in {"Deployment", "StatefulSet", "Knative"}
                 or (wish.kind == "Job" and (wish.ignores_disruptions or wish.is_sweep)),
                 grace=wish.linger + 10,
+                first_gang=self.first_gang,
+                has_submitter=wish.kind == "RayJob",
                 keeps_place=wish.kind in {"Job", "Gang"} and not (wish.further_completions or is_guest),
             )
         )

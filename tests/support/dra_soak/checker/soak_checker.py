@@ -10,6 +10,7 @@ from dra_histories.checker.books import COOLDOWN_SECONDS, Gang
 from dra_histories.checker.cards import Cards
 from dra_histories.checker.launches import Launches
 from dra_histories.checker.maintenance import Maintenance
+from dra_histories.checker.partners import Partners
 from dra_histories.checker.rest import QUIET
 from dra_histories.checker.waits import PATIENCE
 from dra_soak.checker.admissions import AdmissionJudge
@@ -51,7 +52,7 @@ INVARIANTS = {
     PAID: "no machine is paid for nothing",
     "rest": "once the faults stop, the cluster comes to rest",
     QUIET: invariants.INVARIANTS[QUIET],
-    **{name: invariants.INVARIANTS[name] for name in ("cause", "refused", "saving", "retire")},
+    **{name: invariants.INVARIANTS[name] for name in ("cause", "refused", "saving", "retire", "roles", "submit")},
     **{
         name: invariants.INVARIANTS[name]
         for name in (*PATIENCE, "failure", "launch", "outage", "pause", "maintenance", "turn", "tenant", "promise")
@@ -92,8 +93,8 @@ class SoakChecker:
         world.readers.append(self._judge_launches)
         self._maintenance = Maintenance(world.books, lag=30.0)
         world.readers.append(self._judge_maintenance)
-        self._cards = Cards()
-        world.readers += self._judge_cards, self._judge_tenants
+        self._cards, self._partners = Cards(), Partners(world.books, lag=30.0)
+        world.readers += self._judge_cards, self._judge_tenants, self._partners.see
         self.waiting: Waiting | None = None
         self.bounded: BoundedWaits | None = None
         """Set while there is bad hardware."""
@@ -137,7 +138,8 @@ class SoakChecker:
         for invariant, text in self.waiting.faults(now) if self.waiting else ():
             self.broken(invariant, text)
         idle = self._idleness.faults() if self._idleness else ()
-        for fault in (*idle, *self._told.unrecorded(), *self._machines.overdue()):
+        partners = self._partners.faults(now, self.trouble.ends_at)
+        for fault in (*idle, *partners, *self._told.unrecorded(), *self._machines.overdue()):
             self.broken(*fault)
 
     def _awaits_launch(self, gang: Gang) -> bool:
