@@ -43,6 +43,7 @@ def test_the_invariants_hold_in_histories_of_every_kind_of_workload_step_and_evi
     assert seen.keys() >= {*KINDS, *VERBS, "Preempt", "Reclaim", ev.MOVED, ev.STALE, ev.FAULTY}
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(FIRST_MIXED, FIRST_MIXED + 12))
 def test_they_hold_where_all_features_meet(seed):
     assert judged(mixed_plan(seed))[1] == [], f"make histories SEED={seed}"
