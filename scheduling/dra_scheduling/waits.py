@@ -21,6 +21,7 @@ class WaitKind(StrEnum):
     DEVICE_PLUGIN = "DevicePlugin"
     DRA_DRIVER = "DRADriver"
     PROMISED_DEVICES = "PromisedDevices"
+    PROMISED_NODE = "PromisedNode"
     KARPENTERS_NODE = "KarpentersNode"
     INITIALIZED_CONDITION = "InitializedCondition"
     DEAD_NODE = "DeadNode"
@@ -38,7 +39,7 @@ class WaitKind(StrEnum):
 
     FAILING_NODES = "FailingNodes"
     FOREIGN_TAINT = "ForeignTaint"
-    CORRECTED_TYPE = "CorrectedType"
+    JOBS_ON_BAD_NODE = "JobsOnBadNode"
     REPUBLISHED_SLICES = "RepublishedSlices"
     TERMINATING_PODS = "TerminatingPods"
     KARPENTERS_TURN = "KarpentersTurn"
@@ -95,6 +96,12 @@ def _setup(what: str, reason: str, seconds: float = _GATE_SECONDS, setting: str 
     return WaitRule(_CLAIM, what, _GIVEN_UP, seconds, _NODE_IS_THERE, setting, reason, _REPAIR)
 
 
+def _unfit(cause: str, reason: str) -> WaitRule:
+    what = f"its empty node to take its pod, which it refuses for {cause}"
+    since = "from the first refusal, or the last change of `Ready`"
+    return WaitRule(_CLAIM, what, _GIVEN_UP, _GATE_SECONDS, since, _GATE, reason)
+
+
 WAITS: dict[WaitKind, WaitRule] = {
     WaitKind.LAUNCH: WaitRule(
         _CLAIM,
@@ -122,15 +129,8 @@ WAITS: dict[WaitKind, WaitRule] = {
     WaitKind.STARTUP_TAINT: _setup("an agent to remove a startup taint", "StartupTaintTimeout"),
     WaitKind.DEVICE_PLUGIN: _setup("a device plugin to offer a requested resource", "ResourceTimeout"),
     WaitKind.DRA_DRIVER: _setup("a DRA driver to publish its devices", "DRADriverPoolsTimeout"),
-    WaitKind.PROMISED_DEVICES: WaitRule(
-        _CLAIM,
-        "the rest of the promised devices, or the end of their taints, while its node is empty and its pod waits",
-        _GIVEN_UP,
-        _GATE_SECONDS,
-        "from the initialization, or from a later fault of a DRA device",
-        _GATE,
-        "DevicesMissingTimeout",
-    ),
+    WaitKind.PROMISED_DEVICES: _unfit("devices that are missing, tainted or not as promised", "DevicesMissingTimeout"),
+    WaitKind.PROMISED_NODE: _unfit("a taint, a label or any other difference from the promise", "UnfitNodeTimeout"),
     WaitKind.KARPENTERS_NODE: WaitRule(
         _CLAIM,
         "the set-up of a node that Karpenter planned",
@@ -214,16 +214,17 @@ WAITS: dict[WaitKind, WaitRule] = {
     ),
     WaitKind.FOREIGN_TAINT: WaitRule(
         _POD,
-        "the end of a taint that its new node did not get from its NodePool",
-        "Another node is planned, and the first one is removed if it is empty.",
+        "the end of a taint that its new node did not get from its NodePool, if that node is in use or must not be "
+        "disrupted",
+        "Another node is planned.",
         _GATE_SECONDS,
         _NODE_IS_THERE,
         _GATE,
     ),
-    WaitKind.CORRECTED_TYPE: WaitRule(
+    WaitKind.JOBS_ON_BAD_NODE: WaitRule(
         _POD,
-        "a correction of an InstanceType, if its empty new node has other labels or attributes than promised",
-        "The next node would be no different. Its condition names the node, which stays.",
+        "the end of other pods on a new node that lacks its devices, if its NodePool is at its limits",
+        "Only an eviction would end the wait. Its condition names the NodeClaim: delete that, or raise the limit.",
     ),
     WaitKind.REPUBLISHED_SLICES: WaitRule(
         _POD,

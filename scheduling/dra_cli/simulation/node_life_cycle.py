@@ -17,6 +17,7 @@ from dra_scheduling.disruption import (
     Create,
     MarkClosed,
     MarkNodeClaim,
+    MarkUnfit,
     Remove,
     Reopen,
     Stay,
@@ -33,6 +34,7 @@ from dra_scheduling.model.storage import CSINode
 from dra_scheduling.nodeclaims import conditions as life_cycle
 from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, Evict
 from dra_scheduling.nodeclaims.termination import termination_step
+from dra_scheduling.nodeclaims.unfit_mark import UNFIT
 from dra_scheduling.provisioning import is_in_flight
 from dra_scheduling.wire import KubernetesObject
 
@@ -116,7 +118,7 @@ class SimulatedNodes:
                 api.remove(drivers)
         api.remove(claim)
 
-    def _write(self, steps: Sequence[Step]) -> None:
+    def _write(self, steps: Sequence[Step]) -> None:  # noqa: C901  one case for each step
         for step in steps:
             match step:
                 case Create(claim=claim):
@@ -125,9 +127,12 @@ class SimulatedNodes:
                     self._annotate(claim, {DISRUPTION: record.text})
                 case MarkClosed(claim=claim, record=closed):
                     self._annotate(claim, {CLOSED: closed.text if closed else ""})
+                case MarkUnfit(claim=claim, mark=None):
+                    self._annotate(claim, {UNFIT: ""})
                 case AbandonDecision(claim=claim, retry_after=until):
                     self._annotate(claim, {DISRUPTION: "", RETRY_AFTER: until})
-                case Remove(claim=claim):
+                case Remove(claim=claim) | MarkUnfit(claim=claim):
+                    # No simulated node mends itself, so its deadline is not waited for.
                     self._delete(claim)
                 case Close(node=node) | Reopen(node=node):
                     self._close(node, is_closed=isinstance(step, Close))

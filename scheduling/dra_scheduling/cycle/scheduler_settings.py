@@ -63,6 +63,8 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     autoscaler: AutoscalerMode = DEFAULT_SCHEDULING.autoscaler
     plan: PlanSettings | None = None
     disruption_seconds: float | None = None
+    removes_nodes: bool = True
+    """Without it, the interval is only that of the search for new nodes that refuse their pods."""
     eviction: EvictionSettings = DEFAULT_EVICTION
     cache_seconds: float = 0.0
     """If positive, what nodes have said to pods is forgotten once no such pod has come for one or two such periods."""

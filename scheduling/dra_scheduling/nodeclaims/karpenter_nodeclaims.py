@@ -51,7 +51,7 @@ from dra_scheduling.nodeclaims.lifecycle import (
     booted_step,
     complete_step,
     gate_begins,
-    incomplete_step,
+    unfit_step,
 )
 from dra_scheduling.nodeclaims.running_jobs import is_occupant
 from dra_scheduling.nodeclaims.served_resources import is_served
@@ -135,6 +135,7 @@ def stuck_step(at: NodeClaimSituation, history: SetupHistory) -> Step:
         if not claim.holds(REBOOTING):
             history.note_success(claim)
         return restored_step(node)
+    history.note_lack(at)
     deadline, is_marked = history.deadline(at), GIVEN_UP in node.metadata.annotations
     if not (is_marked or at.is_over(deadline.time)):
         return Wait(until=time_of(deadline.time))
@@ -270,8 +271,10 @@ def _outcome(at: NodeClaimSituation, node: Node) -> Step:
     """Return what a node that has come up changes in the failures of its type."""
     if booted := booted_step(at, node):
         return booted
-    if at.instance_type is None or not at.claim.holds(INITIALIZED) or _missing(at, node):
+    if not at.claim.holds(INITIALIZED):
         return Wait()
+    if at.instance_type is None or _missing(at, node):
+        return unfit_step(at, node)
     said = launch_failures.compared(at.drivers, at.expanded, node.name, at.slices)
     has_lacked = LACKED_DEVICES in node.metadata.annotations
     noted = ChangeNode(
@@ -280,7 +283,7 @@ def _outcome(at: NodeClaimSituation, node: Node) -> Step:
     if said is not None and said.reason == MISSING:
         counted = at.counted(Failure.DEVICES, seconds_of(at.claim.since(INITIALIZED)))
         is_news = not has_lacked and launch_failures.is_counted(at.instance_type, at.claim, Failure.DEVICES)
-        return counted or (noted if is_news else incomplete_step(at, said.message))
+        return counted or (noted if is_news else unfit_step(at, node))
     if has_lacked:
         return launch_failures.taken_back(at.instance_type, at.claim) or noted
     # More devices than promised, or other binding conditions, are no failure.

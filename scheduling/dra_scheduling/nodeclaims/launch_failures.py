@@ -10,16 +10,13 @@ A limit on replacements, in place of this back-off, would stop the good types to
 
 from collections.abc import Iterable
 
-from dra_scheduling.basics.features import DEVICE_TAINTS
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
-from dra_scheduling.devices.taints import BLOCKING_EFFECTS
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL, Expanded
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.instancetypes import FailedOffering, Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import Device
 from dra_scheduling.nodeclaims.conditions import DEVICES_AS_PROMISED, INITIALIZED, LAUNCHED, REGISTERED
@@ -54,7 +51,7 @@ TEXTS = {
 }
 PROOFS = {Failure.LAUNCH: LAUNCHED, Failure.REGISTRATION: REGISTERED, Failure.DEVICES: INITIALIZED}
 """What a NodeClaim says whose machine has not failed."""
-OF_ALL_PODS = frozenset({WaitKind.READY_NODE, WaitKind.STARTUP_TAINT})
+OF_ALL_PODS = frozenset({WaitKind.READY_NODE, WaitKind.STARTUP_TAINT, WaitKind.PROMISED_NODE})
 """A node that waits for these in vain is of as little use as none, also to pods without devices."""
 
 
@@ -95,22 +92,6 @@ def shortfall(claim: NodeClaim, node: Node) -> str:
         if is_extended_name(name) and offered is not None and offered < wanted:
             return f'node {node.name} offers {offered} of {wanted} "{name}"'
     return ""
-
-
-def device_taints(
-    drivers: Iterable[str], expanded: Expanded | None, node: str, slices: NodeSlices
-) -> list[tuple[str, Taint]]:
-    """Return the taints by which these drivers keep claims off promised devices, unless the type has them too."""
-    if expanded is None or not slices.features.has(DEVICE_TAINTS):
-        return []
-    found: list[tuple[str, Taint]] = []
-    for driver in drivers:
-        there, wanted = published_devices(node, driver, slices), _promised(expanded, driver)
-        for name in sorted(wanted.keys() & there.keys()):
-            foreseen = {one.key for one in wanted[name].taints}
-            blocking = (one for one in there[name].taints if one.effect in BLOCKING_EFFECTS)
-            found += ((f"{driver}/{name}", one) for one in blocking if one.key not in foreseen)
-    return found
 
 
 def _promised(expanded: Expanded, driver: str) -> dict[str, Device]:

@@ -17,6 +17,8 @@ class Notice(msgspec.Struct, frozen=True, kw_only=True):
     message: str
     is_warning: bool = True
     is_for_pods: bool = False
+    pod_uid: str = ""
+    """The only pod to get it, if the message quotes that pod: the others may be another tenant's."""
 
 
 class Wait(msgspec.Struct, frozen=True, kw_only=True):

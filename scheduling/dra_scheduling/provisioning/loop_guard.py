@@ -1,11 +1,11 @@
 """Prevents creating node after node for a pod that the first one did not help.
 
-If an empty node differs from what its InstanceType promised, the next one would, too, unless other nodes of the type
-say otherwise. If it has a taint that its NodePool did not give it, the pod waits for the taint to be removed until the
-gate's deadline, then gets another node.
+If an empty node differs from what its InstanceType promised, the next one may, too. So the pod gets no other until that
+node has been given up, which backs its type off; `disruption/unfit_nodes.py` sees to that. If a node that stays has a
+taint that its NodePool did not give it, the pod waits for its end until the gate's deadline, then gets another node.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 
 import msgspec
 
@@ -17,14 +17,18 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.taint_toleration import taint_text, untolerated
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.replacements import is_to_go
+from dra_scheduling.model.crds.instancetypes import Failure
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
+from dra_scheduling.nodeclaims.initialization import is_given_up
+from dra_scheduling.nodeclaims.launch_failures import has_failed, shortfall
 from dra_scheduling.nodeclaims.lifecycle import gate_begins
 from dra_scheduling.provisioning.gangs.waiting import gang_of
 from dra_scheduling.provisioning.hosts.evaluation import evaluate_host
 from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, host_of_node
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised, unused_nodes_for
+from dra_scheduling.provisioning.hosts.new_hosts import LIMIT_REACHED
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
@@ -70,10 +74,8 @@ def may_have_use_for(cluster: Cluster, pod: Pod, claim: NodeClaim, situation: Pe
     promised, state = as_promised(cluster, claim), cluster.node_of(claim)
     if promised is None or state is None:
         return True
-    # Other hosts and their pods are left out, and with them affinity and spread.
-    alone = PendingChanges(ready=situation.ready, replanning=situation.replanning, wide=situation.wide)
     with cluster.statement():
-        context = Hosts(cluster, SearchBudget(), time_of(now), alone).context
+        context = Hosts(cluster, SearchBudget(), time_of(now), situation.without_hosts).context
         if _is_odd_and_too_small(cluster, claim, state, asked, context):
             return False
         answers = (answer_of(host, asked, context) for host in (promised, host_of_node(state)))
@@ -114,6 +116,21 @@ def _refusal(state: NodeState, kind: str, asked: PendingPod, context: PlanContex
     return framed(msgspec.structs.replace(why, reason="NodeDoesNotHelp", wake=wake, facts=facts), f"{text}: ", hint)
 
 
+def with_kept_node(cluster: Cluster, pod: Pod, refusals: Sequence[Refusal]) -> Iterator[Refusal]:
+    """Yield the refusals of a plan. That of a limit names the pod's own bad node, if other pods keep that."""
+    kept = (
+        claim
+        for claim, state in cluster.nodes_made_for(pod)
+        if not is_to_go(claim)
+        and (is_given_up(claim) or has_failed(claim, Failure.DEVICES) or shortfall(claim, state.node))
+        and not all(charge.is_daemon for charge in state.charges.values())
+    )
+    for refusal in refusals:
+        claim = next(kept, None) if refusal.reason == LIMIT_REACHED.reason else None
+        remedy = "did not come up as promised and stays for other pods: delete it, or raise the limit"
+        yield refusal if claim is None else framed(refusal, after=f" (NodeClaim {claim.name} {remedy})")
+
+
 class TaintedNode(msgspec.Struct, frozen=True, kw_only=True):
     """A node that was made for a pod, and the taint that keeps the pod off it. `until` is in seconds since 1970."""
 
@@ -129,18 +146,19 @@ def tainted_nodes(cluster: Cluster, pod: Pod, gate_seconds: float) -> Iterator[T
         node = state.node
         if node.is_being_set_up or node.metadata.is_deleting or node.spec.unschedulable or is_to_go(claim):
             continue
-        if (taint := _foreign_taint(claim, node, pod)) is not None:
+        if (taint := foreign_taint(claim, node, pod)) is not None:
             until = gate_begins(claim, node) + gate_seconds
             yield TaintedNode(claim=claim, state=state, taint=taint, until=until)
 
 
 def has_stayed_closed(claim: NodeClaim, node: Node, pod: Pod, *, now: float, gate_seconds: float) -> bool:
     """Whether such a taint or a cordon keeps the pod off its node beyond the deadline, so that it gets another one."""
-    is_closed = node.spec.unschedulable or _foreign_taint(claim, node, pod) is not None
+    is_closed = node.spec.unschedulable or foreign_taint(claim, node, pod) is not None
     return is_closed and now >= gate_begins(claim, node) + gate_seconds
 
 
-def _foreign_taint(claim: NodeClaim, node: Node, pod: Pod) -> Taint | None:
+def foreign_taint(claim: NodeClaim, node: Node, pod: Pod) -> Taint | None:
+    """Return a taint that keeps the pod off the node, and that its NodePool did not give it."""
     return next((one for one in untolerated(node.spec.taints, pod) if one not in claim.spec.taints), None)
 
 

@@ -86,6 +86,11 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
     wide: tuple[Source, ...] = ()
     doubted: frozenset[str] = frozenset()
 
+    @property
+    def without_hosts(self) -> PendingChanges:
+        """The same for a question about one host. Others and their pods are left out, and so affinity and spread."""
+        return PendingChanges(ready=self.ready, replanning=self.replanning, wide=self.wide)
+
     @classmethod
     def of(  # noqa: PLR0913 - all but the cluster are optional
         cls,

@@ -11,7 +11,8 @@ from dra_cluster.scene import Scene
 from dra_controlplane.client import path_of
 from dra_controlplane.waiting import clock
 
-SETTINGS = {"gate_timeout_seconds": "6"}
+SETTINGS = {"gate_timeout_seconds": "6", "disruption": "false"}
+"""A failed machine is given up even where no node is disrupted."""
 CREATE = Match(method="POST", path=r"/nodeclaims$")
 
 

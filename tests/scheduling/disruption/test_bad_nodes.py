@@ -3,21 +3,26 @@
 import pytest
 from msgspec.structs import replace
 
+from dra_builders.groups import pod_group
 from dra_cases.fleet import NOW, Fleet
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster.failed_nodes import note_refused_binding
+from dra_scheduling.cycle.nodes.disrupt import Disruptor
+from dra_scheduling.cycle.reporter import SILENT
+from dra_scheduling.cycle.timers import NO_DEADLINES
 from dra_scheduling.disruption import DisruptionView, WhatIfOptions, next_decision
 from dra_scheduling.inventory.nominations import NOMINATED_PODS
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import PodCondition
+from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.nodeclaims.unfit_mark import UNFIT
 
 ONE_AT_A_TIME = {"budgets": [{"nodes": "1"}]}
 FAILED_AT = seconds_of(NOW) - 7200
 
 
-def going(fleet: Fleet, gate_seconds: float = 900) -> list[str]:
+def going(fleet: Fleet) -> list[str]:
     fleet.cluster.clock.now = seconds_of(NOW)
-    decision = next_decision(DisruptionView(fleet.cluster, gate_seconds=gate_seconds), WhatIfOptions(now=NOW))
+    decision = next_decision(DisruptionView(fleet.cluster), WhatIfOptions(now=NOW))
     return sorted(claim.status.node_name for claim in decision.claims) if decision else []
 
 
@@ -88,14 +93,89 @@ def new_node(after: str, age: float, *taints: dict) -> Fleet:
     return fleet
 
 
-@pytest.mark.parametrize("after", ["1m", "Never"])
-@pytest.mark.parametrize(("age", "gate", "gone"), [(899, 900, []), (900, 900, ["a"]), (900, 1800, []), (300, 0, [])])
-def test_a_new_node_goes_once_its_pod_has_waited_in_vain_for_the_end_of_a_taint(
-    after: str, age: int, gate: int, gone: list[str]
-) -> None:
-    fleet = new_node(after, age, {"key": "example.com/broken", "effect": "NoSchedule"})
+BROKEN = {"key": "example.com/broken", "effect": "NoSchedule"}
 
-    assert going(fleet, gate) == gone
+
+def marks(fleet: Fleet, *, removes_nodes: bool = True) -> dict[str, str | None]:
+    """Write the marks that are due; return by node who is at fault."""
+    disruptor = Disruptor(fleet.cluster, 10.0, deadlines=NO_DEADLINES, reporter=SILENT, removes_nodes=removes_nodes)
+    steps = disruptor.steps(seconds_of(NOW), is_quiet=False)
+    for step in steps:
+        notes = {**step.claim.metadata.annotations, UNFIT: step.mark.text if step.mark else ""}
+        fleet.cluster.apply(replace(step.claim, metadata=replace(step.claim.metadata, annotations=notes)))
+    return {step.claim.status.node_name: step.mark and step.mark.fault for step in steps}
+
+
+def lose_slices(fleet: Fleet, name: str, kind: str = "gpu-1") -> None:
+    for piece in fleet.expanded[kind].slices_for_node(name, node_uid=f"uid-{name}"):
+        fleet.cluster.remove(type(piece), ObjectKey("", piece.metadata.name))
+
+
+@pytest.mark.parametrize("removes_nodes", [True, False])
+def test_a_tainted_new_node_is_marked_once_and_left_to_the_role_that_counts_failures(*, removes_nodes: bool) -> None:
+    fleet = new_node("1m", 1000, BROKEN)
+
+    assert marks(fleet, removes_nodes=removes_nodes) == {"a": "node"}
+    assert (marks(fleet), going(fleet)) == ({}, [])
+
+
+def test_a_node_in_another_zone_than_promised_is_marked_only_for_a_pod_that_minds() -> None:
+    fleet, zone = new_node("1m", 10), "topology.kubernetes.io/zone"
+    node = fleet.cluster.nodes["a"].node
+    fleet.cluster.apply(replace(node, metadata=replace(node.metadata, labels={**node.metadata.labels, zone: "zone-b"})))
+    assert marks(fleet) == {}
+
+    fleet.cluster.remove(Pod, ObjectKey("default", "one"))
+    fleet.pod("one", gpus=1, spec={"nodeSelector": {zone: "zone-a"}})
+    assert marks(fleet) == {"a": "node"}
+
+
+def test_a_pod_that_the_promised_node_would_refuse_too_marks_nothing() -> None:
+    fleet = Fleet()
+    fleet.node("a", notes={NOMINATED_PODS: '["default/one/uid-one"]'})
+    fleet.pod("one", gpus=2)
+
+    assert marks(fleet) == {}
+
+
+@pytest.mark.parametrize("change", ["used", "cordoned", "protected"])
+def test_the_mark_goes_once_the_node_is_used_or_somebody_wants_it_kept(change: str) -> None:
+    fleet = new_node("1m", 10, BROKEN)
+    assert marks(fleet) == {"a": "node"}
+
+    if change == "used":
+        fleet.pod("other", "a")
+    elif change == "cordoned":
+        cordon(fleet, "a")
+    else:
+        fleet.mark("a", do_not_disrupt="true")
+
+    assert marks(fleet) == {"a": None}
+
+
+def test_a_gang_keeps_all_its_nodes_while_one_refuses_its_member() -> None:
+    fleet = Fleet()
+    fleet.show(pod_group("g", {"min": 2}))
+    for name, member in (("a", "one"), ("b", "two")):
+        fleet.node(name, notes={NOMINATED_PODS: f'["default/{member}/uid-{member}"]'})
+        fleet.pod(member, gpus=1, notes={"pod-group-name": "g"})
+    lose_slices(fleet, "b")
+    assert going(fleet)
+
+    assert (marks(fleet), going(fleet)) == ({"b": "devices"}, [])
+
+
+def test_a_node_is_marked_that_takes_each_member_of_a_gang_but_not_all() -> None:
+    fleet = Fleet()
+    fleet.show(pod_group("g", {"min": 2}))
+    fleet.node("a", "gpu-2", notes={NOMINATED_PODS: '["default/one/uid-one", "default/two/uid-two"]'})
+    for member in ("one", "two"):
+        fleet.pod(member, gpus=1, notes={"pod-group-name": "g"})
+    assert marks(fleet) == {}
+
+    (piece,) = fleet.expanded["gpu-2"].slices_for_node("a", node_uid="uid-a")
+    fleet.cluster.apply(replace(piece, spec=replace(piece.spec, devices=piece.spec.devices[:1])))
+    assert marks(fleet) == {"a": "devices"}
 
 
 @pytest.mark.parametrize(("after", "age", "gone"), [("1m", 899, []), ("1m", 900, ["a"]), ("Never", 900, [])])

@@ -16,9 +16,7 @@ from dra_scheduling.disruption.candidates import (
     survey,
 )
 from dra_scheduling.inventory.nominations import NOMINATED_PODS
-from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.instancetypes import InstanceTypeStatus
-from kube_cel.quantity import Quantity
 
 MEMBER = {"pod-group-name": "g"}
 
@@ -61,35 +59,6 @@ def test_a_gang_without_its_other_nodes_keeps_an_empty_one_for_a_while(backoff_e
     (found,) = survey(DisruptionView(fleet.cluster), seconds_of(BORN) + age, NodeActivity())
 
     assert isinstance(found, kind)
-
-
-@pytest.mark.parametrize(
-    ("age", "gate", "kind"), [(1079, 900, Ineligible), (1080, 900, Candidate), (1979, 1800, Ineligible)]
-)
-@pytest.mark.parametrize("by", ["driver", "plugin"])
-def test_a_gang_keeps_its_nodes_while_one_may_still_get_the_rest_of_its_devices(
-    by: str, age: int, gate: int, kind: type
-) -> None:
-    fleet = Fleet()
-    fleet.show(pod_group("g", {"min": 2}))
-    for name, member in (("a", "one"), ("b", "two")):
-        fleet.node(name, notes={NOMINATED_PODS: f'["default/{member}/uid-{member}"]'})
-        fleet.pod(member, notes=MEMBER)
-    claim, node = fleet.claim_of("b"), fleet.cluster.nodes["b"].node
-    if by == "driver":
-        missing = Condition(type="DevicesAsPromised", status="False", reason="DevicesMissing")
-        fleet.cluster.apply(
-            replace(claim, status=replace(claim.status, conditions=(*claim.status.conditions, missing)))
-        )
-    else:
-        offered = node.status.allocatable | {"example.com/gpu": Quantity.parse("2")}
-        asked = replace(claim.spec.resources, requests={"example.com/gpu": Quantity.parse("4")})
-        fleet.cluster.apply(replace(node, status=replace(node.status, allocatable=offered)))
-        fleet.cluster.apply(replace(claim, spec=replace(claim.spec, resources=asked)))
-
-    found = survey(DisruptionView(fleet.cluster, gate_seconds=gate), seconds_of(BORN) + age, NodeActivity())
-
-    assert [type(one) for one in found] == [kind, kind]
 
 
 @pytest.mark.parametrize(

@@ -38,6 +38,7 @@ from dra_scheduling.nodeclaims import (
 )
 from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, UNREGISTERED_TAINT
 from dra_scheduling.nodeclaims.current_wait import overdue_wait
+from dra_scheduling.nodeclaims.unfit_mark import UNFIT, UnfitMark
 from dra_scheduling.waits import WaitKind
 from dra_scheduling.wire import read_as
 
@@ -663,14 +664,21 @@ def with_plugin(amount: str) -> Node:
     return replace(offering("example.com/gpu", amount), metadata=machine(labels=OPEN).metadata)
 
 
+def marked(of: NodeClaim, fault: str, since: str = NOW) -> NodeClaim:
+    mark = UnfitMark(since=since, pod_uid="uid-p", message="it does not", fault=fault)
+    return replace(of, metadata=replace(of.metadata, annotations={**of.metadata.annotations, UNFIT: mark.text}))
+
+
 def test_an_empty_node_with_too_few_devices_for_its_pod_is_given_up() -> None:
-    of = registered(condition("Initialized"), drivers="", spec=ASKS_PLUGIN)
+    of = marked(registered(condition("Initialized"), drivers="", spec=ASKS_PLUGIN), "devices")
     at = replace(situation(of, with_plugin("7")), is_needed=lambda: True)
     assert next_step(at) == Wait(until="2026-01-01T00:16:00Z")
     at = replace(at, now="2026-01-01T00:16:00Z")
 
     assert next_step(replace(at, instance_type=TYPE)).failure is Failure.DEVICES
-    assert told(next_step(at)) == ["DevicesMissingTimeout"]
+    (notice,) = next_step(at).notices
+    assert (notice.reason, notice.pod_uid) == ("DevicesMissingTimeout", "uid-p")
+    assert 'it does not; node n1 offers 7 of 8 "example.com/gpu"' in notice.message
     assert next_step(replace(at, is_needed=bool)) == Wait()
     assert next_step(replace(at, pods=lambda: (pod_of("ReplicaSet"),))) == Wait()
 
@@ -684,43 +692,33 @@ def test_a_device_that_is_lost_while_its_pod_still_waits_is_missing_from_then_on
     at = replace(at, claim=after_steps(at))
 
     assert at.claim.condition("DevicesAsPromised").reason == "DevicesMissing"
-    assert next_step(at) == Wait(until="2026-01-01T01:15:00Z")
+    assert next_step(replace(at, claim=marked(at.claim, "devices", LATE))) == Wait(until="2026-01-01T01:15:00Z")
 
 
-def with_device_taint(effect: str, added: str = "") -> NodeClaimSituation:
-    """An empty node whose pod waits, and whose driver has tainted the promised devices."""
-    tainted = replace(PLAIN, taints=(Taint(key="example.com/xid", effect=effect, time_added=added),))
+def test_a_node_that_refuses_its_pod_for_another_reason_backs_its_type_off_for_all_pods() -> None:
+    of = marked(registered(condition("Initialized"), drivers=""), "node")
+    at = replace(situation(of, machine(labels=OPEN), now="2026-01-01T00:16:00Z"), is_needed=lambda: True)
+
+    assert next_step(replace(at, instance_type=TYPE)).failure is Failure.REGISTRATION
+    assert told(next_step(at)) == ["UnfitNodeTimeout"]
+
+
+def test_a_node_that_refuses_its_pod_survives_a_reboot_however_short_the_gate() -> None:
+    of = marked(registered(condition("Initialized"), drivers=""), "node")
+    at = situation(of, machine(labels=OPEN, ready="Unknown"))
+
+    assert next_step(replace(at, is_needed=lambda: True, deadlines=Deadlines(gate=6))).until == "2026-01-01T00:16:00Z"
+
+
+def test_a_node_ends_no_back_off_while_it_is_empty_and_its_pod_waits() -> None:
     of = registered(condition("Initialized"), condition("DevicesAsPromised"))
-    at = situation(of, machine(labels=OPEN), slices=published("gpu-0", "gpu-1", like=tainted), kind=TYPE)
-    return replace(at, is_needed=lambda: True)
+    kind = replace(TYPE, status=replace(TYPE.status, device_failures=1, retry_after="2026-01-01T00:05:30Z"))
+    at = replace(
+        situation(of, machine(labels=OPEN), slices=published("gpu-0", "gpu-1"), kind=kind), is_needed=lambda: True
+    )
 
-
-def test_an_empty_node_whose_driver_has_tainted_its_devices_is_given_up() -> None:
-    at = with_device_taint("NoSchedule")
-    assert next_step(at) == Wait(until="2026-01-01T00:16:00Z")
-    at = replace(at, now="2026-01-01T00:16:00Z")
-
-    assert next_step(at).failure is Failure.DEVICES
-    (notice,) = next_step(replace(at, instance_type=None)).notices
-    assert notice.reason == "DevicesMissingTimeout"
-    assert "gpu-0 of node n1 has taint example.com/xid:NoSchedule" in notice.message
-    assert next_step(replace(at, is_needed=bool)) == Wait()
-    assert next_step(replace(at, pods=lambda: (pod_of("ReplicaSet"),))) == Wait()
-
-
-def test_a_later_taint_of_a_device_has_its_own_time() -> None:
-    at = replace(with_device_taint("NoExecute", LATE), now=LATE)
-
-    assert next_step(at) == Wait(until="2026-01-01T01:15:00Z")
-
-
-def test_a_taint_of_a_device_without_an_effect_or_of_its_type_is_no_fault() -> None:
-    (group,) = TYPE.spec.devices.groups
-    group = replace(group, taints=(Taint(key="example.com/xid", effect="NoSchedule"),))
-    kind = replace(TYPE, spec=replace(TYPE.spec, devices=replace(TYPE.spec.devices, groups=(group,))))
-
-    assert next_step(replace(with_device_taint("None"), now=LATE)) == Wait()
-    assert next_step(replace(with_device_taint("NoSchedule"), now=LATE, expanded=expand(kind))) == Wait()
+    assert next_step(at) == Wait()
+    assert next_step(replace(at, pods=lambda: (pod_of(),))).failures == 0
 
 
 def test_a_device_plugin_that_offers_all_ends_a_row_of_failures() -> None:

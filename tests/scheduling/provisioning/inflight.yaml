@@ -304,3 +304,10 @@
   pods: {p: {selector: {tier: gold}}, q: {}}
   joins: {old: [q]}
   makes: [{pods: [p], types: [gold]}]
+- name: a limit names the node that lacks its devices and stays for another pod
+  pools: {default: {limits: {nodes: 1}}}
+  types: {gpu: {devices: {a: 1}}}
+  nodeclaims: {old: {is: {type: gpu}, node: n1, pods: [p], conditions: {Launched: true, Initialized: true, DevicesAsPromised: DevicesMissing}}}
+  nodes: {n1: {labels: {pool: default, type: gpu, karpenter.sh/initialized: "true"}}}
+  pods: {p: {wants: [r]}, job: {runs: n1}}
+  refuses: {p: "its limits are reached (NodeClaim old did not come up as promised and stays for other pods: delete it, or raise the limit)"}

@@ -2,9 +2,20 @@
 
 import pytest
 
+from dra_histories.checker.events import Acted
 from dra_histories.plans import Step, Wish
-from dra_soak.cluster_objects import MACHINE_GPUS
-from dra_soak.defects.defect_plans import FIRST_DEFECTS, TWO_STEPS, Defect, DefectPlan
+from dra_soak.cluster_objects import MACHINE, MACHINE_GPUS
+from dra_soak.defects.defect_plans import (
+    FEW_GPUS,
+    FIRST_DEFECTS,
+    FOREIGN_TAINT,
+    LOSES_POOL,
+    ODD_MODEL,
+    TAINTED_GPUS,
+    TWO_STEPS,
+    Defect,
+    DefectPlan,
+)
 from dra_soak.plans import SoakPlan, soak_plan
 from dra_soak.planted import PLANTED
 from dra_soak.play import play
@@ -68,6 +79,24 @@ def test_a_planted_fault_breaks_an_invariant(plant: str, seed: int | None, invar
     assert (violation.invariant, text in violation.text) == (invariant, True), violation
 
 
+@pytest.mark.sampled(every=5)
+@pytest.mark.parametrize("kind", [ODD_MODEL, TAINTED_GPUS, LOSES_POOL, FOREIGN_TAINT, FEW_GPUS])
+def test_machines_that_refuse_their_pod_are_given_up_with_a_doubling_pause(kind: str) -> None:
+    wishes = (Wish("pod", "Pod", gpus=MACHINE_GPUS, has_claims=True, model=MACHINE.model),)
+    defects, settings = DefectPlan(machines=(Defect(kind),) * 2), (("DRA_LEASE_SECONDS", "90"),)
+    steps = (Step(20, "submit", "pod"),)
+
+    outcome = play(SoakPlan(FIRST_DEFECTS, (), (), wishes, steps, machines=1, settings=settings, defects=defects))
+
+    assert outcome.violation is None
+    first, second, third = [time for time, event in outcome.history if isinstance(event, Acted) and event[0] == "buy"][
+        :3
+    ]
+    # Missing devices are counted at once, so their pause is over when the machine goes.
+    pauses = (0, 0) if kind == FEW_GPUS else (300, 600)
+    assert (second - first, third - second) == pytest.approx([1000 + pause for pause in pauses], abs=100)
+
+
 def test_a_deadline_that_no_reboot_survives_is_found() -> None:
     plan = soak_plan(REBOOT)
 
@@ -82,4 +111,4 @@ def test_the_first_seeds_draw_each_defect_with_the_default_settings() -> None:
 
     assert {name for plan in plans for name, _ in plan.settings} == {"DRA_LEASE_SECONDS"}
     assert len({defect.kind for plan in plans for _, defect in plan.defects.nodes}) == 6
-    assert len({defect.kind for plan in plans for defect in plan.defects.machines}) == 12
+    assert len({defect.kind for plan in plans for defect in plan.defects.machines}) == 17

@@ -398,8 +398,9 @@ events:
   NodeClaims:
     Initialized: The node is ready for pods.
     LaunchFailed, LaunchTimeout, RegistrationTimeout: The machine was not launched, or did not become a node in time. The pods that wait for it get this Event too.
-    NodeReadyTimeout, StartupTaintTimeout: The node has not become ready, or has kept a startup taint, beyond its [deadline](limits.md#waits). Its pods get this Event too, and the three below.
-    ResourceTimeout, DRADriverPoolsTimeout, DevicesMissingTimeout: The node's device plugin or DRA driver has not offered its devices in time, or too few for its pod. Correct the driver or the InstanceType.
+    NodeReadyTimeout, StartupTaintTimeout: The node has not become ready, or has kept a startup taint, beyond its [deadline](limits.md#waits). Its pods get this Event too, and the four below.
+    ResourceTimeout, DRADriverPoolsTimeout, DevicesMissingTimeout: The node's device plugin or DRA driver has not offered its devices in time, or none that serve its pod. Correct the driver or the InstanceType.
+    UnfitNodeTimeout: The empty node has refused its pod for too long, because of a taint, a label or another difference from its InstanceType. Correct what the Event names.
     FaultyNodeTimeout: A fault of a node that Karpenter planned has [kept a pod from getting another node](../nodes/karpenter.md#find-out-why-no-node-comes) for too long, so the node is deleted or cordoned.
     NodePoolLimitExceeded: The node is not launched, because its NodePool would exceed its limits.
     ServedByDRA: The empty node has DRA devices instead of the resource that Karpenter waits for, so the scheduler has marked it as initialized.

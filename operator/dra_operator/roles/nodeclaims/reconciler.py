@@ -136,6 +136,8 @@ class Stepper:
         """Leave the reason with the pods: their condition soon names the next NodeClaim, and this one is deleted."""
         message = f"NodeClaim {claim.name}: {notice.message}"
         for one in nominees_of(claim):
+            if notice.pod_uid not in {"", one.uid}:
+                continue
             pod = Regarding(api_version="v1", kind="Pod", namespace=one.key.namespace, name=one.key.name, uid=one.uid)
             self._recorder.report(warning(pod, notice.reason, message))
 

@@ -2,6 +2,8 @@
 
 What it decides is a list of writes, in order. Until they are made (or not), nothing new is decided; what is left of an
 earlier decision, by this process or another, is found on the NodeClaims themselves.
+
+It also marks the new nodes that refuse their pods. Those are failed launches, so that goes on with disruption off.
 """
 
 from collections.abc import Iterable, Mapping
@@ -18,10 +20,11 @@ from dra_scheduling.cycle.events import DecideDuration, DisruptionWrites, Event
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import SearchDeadlines
-from dra_scheduling.disruption import DisruptionView, Ineligible, Stay, Step, WhatIfOptions
+from dra_scheduling.disruption import DisruptionView, Ineligible, MarkUnfit, Stay, Step, WhatIfOptions
 from dra_scheduling.disruption.execution import GIVEN_UP
 from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.disruption.replacement_pods import SuccessorsState
+from dra_scheduling.disruption.unfit_nodes import changed_marks
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import REPLACEMENT, Hold
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -83,7 +86,7 @@ class StayNotices:
 class Disruptor(LoopPart):
     """The controller that removes nodes; everything it knows besides the cluster is in its `state`."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913  the last three are optional
         self,
         cluster: Cluster,
         interval: float,
@@ -92,10 +95,12 @@ class Disruptor(LoopPart):
         reporter: CycleReporter,
         state: DisruptState | None = None,
         gate_seconds: float = 0.0,
+        removes_nodes: bool = True,
     ) -> None:
         known = DisruptState() if state is None else state
         self._cluster = cluster
         self._interval, self._gate_seconds = interval, gate_seconds
+        self._removes_nodes = removes_nodes
         self._deadlines = deadlines
         self._reporter = reporter
         self._decides_at, self._carries_at = known.decides_at, known.carries_at
@@ -193,7 +198,7 @@ class Disruptor(LoopPart):
         return NodeClaimCache(self._cluster, follows=True)
 
     def _steps(self, now: float, awaited: Iterable[VanishedPool], *, is_quiet: bool) -> tuple[Step, ...]:
-        is_carrying = disruption.is_under_way(self._cluster)
+        is_carrying = self._removes_nodes and disruption.is_under_way(self._cluster)
         is_due = now >= self._decides_at
         is_deciding = is_due and is_quiet
         if is_due:
@@ -203,9 +208,12 @@ class Disruptor(LoopPart):
             return ()
         self._carries_at = now + (CARRY_SECONDS if is_carrying else self._interval)
         view = DisruptionView(self._cluster, awaited, self._cache, time_of(now // 1), self._gate_seconds)
+        marks = tuple(MarkUnfit(claim=claim, mark=mark) for claim, mark in changed_marks(view, time_of(now // 1)))
+        if not self._removes_nodes:
+            return marks
         self._successors.look(view, now)
         # No deadline here: what was decided is not to be given up because a search took long.
-        steps = disruption.next_steps(view, WhatIfOptions(now=time_of(now // 1)))
+        steps = (*disruption.next_steps(view, WhatIfOptions(now=time_of(now // 1))), *marks)
         confirmed = self._confirmed(steps, now)
         # Successors will need room that others must not be moved to meanwhile.
         if self._successors.are_expected or (steps and is_deciding):

@@ -5,16 +5,21 @@ from dataclasses import dataclass
 from itertools import chain, repeat
 
 from dra_histories.checker import events as ev
-from dra_histories.manifests import GPU, UNREACHABLE, manifest, node_objects, reference
+from dra_histories.manifests import DRIVER, GPU, RESOURCES, UNREACHABLE, manifest, node_objects, reference
 from dra_operator.providers import MachineOrder, MachineProvider, ProviderMachine
-from dra_soak.cluster_objects import BINDING_CONDITIONS, CLOUD, MACHINE_GPUS, MACHINE_SIZE, STARTUP_TAINT
+from dra_soak.cluster_objects import BINDING_CONDITIONS, CLOUD, MACHINE, MACHINE_GPUS, MACHINE_SIZE, STARTUP_TAINT
 from dra_soak.defects.defect_plans import (
     DIES,
+    FEW_GPUS,
+    FOREIGN_TAINT,
     KEEPS_TAINT,
     LATE,
+    LOSES_POOL,
     NEVER_JOINS,
     NO_GPUS,
+    ODD_MODEL,
     REBOOTS,
+    TAINTED_GPUS,
     TWO_STEPS,
     Defect,
     DefectPlan,
@@ -27,6 +32,7 @@ DRIVER_SECONDS = 15
 TOLERATION_SECONDS = 300
 AGENT_POLL_SECONDS = 5
 UNREGISTERED = {"key": "karpenter.sh/unregistered", "effect": "NoExecute"}
+BROKEN = {"key": "example.com/broken", "effect": "NoSchedule"}
 OUT_OF_REACH = [{"key": UNREACHABLE, "effect": one} for one in ("NoSchedule", "NoExecute")]
 CLOUD_LABELS = ("node.kubernetes.io/instance-type", "topology.kubernetes.io/zone")
 
@@ -53,6 +59,7 @@ class SoakCloud(MachineProvider):
         self._coming = chain(plan.machines, repeat(plan.later_machines))
         self.machines: dict[str, PaidMachine] = {}
         self.on_deletion: Callable[[PaidMachine], None] = lambda _: None
+        world.stored.listen("Node", self._node_changed)
 
     async def create(self, order: MachineOrder) -> ProviderMachine:
         if order.name not in self.machines:
@@ -75,14 +82,16 @@ class SoakCloud(MachineProvider):
             self._world.note(ev.Acted("give back", found.name))
             self.on_deletion(found)
             del self.machines[found.name]
+            self._end_rule(found)
             self._hardware.defects.pop(found.name, None)
             self._world.kubelets.discard(found.name)
 
     def mend(self) -> None:
-        """Let all nodes and machines be sound. A bad machine that is left runs a pod, so it can only lack GPUs."""
+        """Let all nodes and machines be sound. A bad machine that is left runs a pod, so only its GPUs are bad."""
         self._world.note(ev.Acted("mend", "all defects"))
         self._coming = repeat(Defect())
         for machine in [one for one in self.machines.values() if self._hardware.is_bad(one.name)]:
+            self._end_rule(machine)
             self._after(0, self._offer, machine, MACHINE_GPUS)
         self._hardware.mend()
 
@@ -105,9 +114,26 @@ class SoakCloud(MachineProvider):
             self._after(DRIVER_SECONDS / 2 + seconds, self._show_ready, machine, "True")
         elif kind == TWO_STEPS:
             self._after(DRIVER_SECONDS, self._offer, machine, MACHINE_GPUS // 2)
+        elif kind == FOREIGN_TAINT:
+            self._retaint(self._living_node(machine), BROKEN, without=BROKEN["key"])
+        elif kind == TAINTED_GPUS:
+            spec = {"deviceSelector": {"driver": DRIVER, "pool": machine.name}, "taint": BROKEN}
+            self._world.stored.put(manifest(RESOURCES, "DeviceTaintRule", machine.name, spec=spec))
         if kind != NO_GPUS:
             delay = seconds * (kind in {LATE, REBOOTS, TWO_STEPS})
-            self._after(DRIVER_SECONDS + delay, self._offer, machine, MACHINE_GPUS)
+            self._after(DRIVER_SECONDS + delay, self._offer, machine, 1 if kind == FEW_GPUS else MACHINE_GPUS)
+
+    def _end_rule(self, machine: PaidMachine) -> None:
+        if rule := self._world.stored.get("DeviceTaintRule", "", machine.name):
+            self._world.stored.delete(rule)
+
+    def _node_changed(self, _: dict | None, new: dict | None) -> None:
+        if new is None or "karpenter.sh/initialized" not in new["metadata"]["labels"]:
+            return
+        name, stored = new["metadata"]["name"], self._world.stored
+        if self._hardware.defects.get(name) == Defect(LOSES_POOL):
+            for raw in [raw for raw in stored.of("ResourceSlice").values() if raw["spec"].get("nodeName") == name]:
+                stored.delete(raw)
 
     def _join(self, machine: PaidMachine) -> None:
         plan, labels = self._plan, machine.labels | {"kubernetes.io/hostname": machine.name}
@@ -133,7 +159,8 @@ class SoakCloud(MachineProvider):
         if not self._plan.has_dra:
             stored.patch(node, {"status": {"allocatable": {GPU: str(gpus)}}}, "status")
             return
-        _, raw = node_objects(self._world.machine._replace(name=machine.name, gpus=gpus))
+        model = "a100" if self._hardware.defects.get(machine.name) == Defect(ODD_MODEL) else MACHINE.model
+        _, raw = node_objects(self._world.machine._replace(name=machine.name, gpus=gpus, model=model))
         raw["metadata"]["ownerReferences"] = [reference(node)]
         raw["spec"]["pool"]["generation"] = gpus
         if self._plan.machines_have_conditions:

@@ -9,11 +9,14 @@ from typing import NamedTuple
 
 from dra_histories.checker.events import NodeSet
 from dra_histories.plans import Plan, Step, Wish
-from dra_soak.cluster_objects import MACHINE_GPUS
+from dra_soak.cluster_objects import MACHINE, MACHINE_GPUS
 
 FIRST_DEFECTS = 80_000_000
 NEVER_JOINS, NO_GPUS, KEEPS_TAINT, DIES = "never joins", "offers no GPUs", "keeps its taint", "dies"
 """Of machines. One dies so many seconds after it has joined."""
+FOREIGN_TAINT, FEW_GPUS = "has a foreign taint", "offers one GPU"
+ODD_MODEL, TAINTED_GPUS, LOSES_POOL = "has another model", "gets a DeviceTaintRule", "loses its pool"
+"""Of machines that are initialized all the same. The last three need DRA, and a pool is lost at that moment."""
 DENIES, ERRS, REJECTS = "denies Bindings", "fails Bindings", "rejects pods"
 """Of nodes and machines. The first two are the answers 403 and 500."""
 FAILS_DEVICES, SILENT = "fails binding conditions", "meets no binding conditions"
@@ -73,6 +76,10 @@ def defect_plan(seed: int) -> tuple[Plan, DefectPlan]:
     sound = MACHINE_GPUS * (count - has_bad_node + machines)
     wishes = [*_work(dice, sound, has_dra=dra == 1)]
     steps = sorted(_lives(dice, wishes), key=lambda one: one.time)
+    defects = _with_unfit_machines(Random(f"unfit nodes {seed}"), defects)
+    if Defect(ODD_MODEL) in defects.machines:
+        nodes = [node._replace(model=MACHINE.model) for node in nodes]
+        wishes = [wish._replace(model=MACHINE.model, has_claims=dra == 1) if wish.gpus else wish for wish in wishes]
     return Plan(tuple(nodes), (), tuple(wishes), tuple(steps), machines=machines), defects
 
 
@@ -118,6 +125,15 @@ def _with_machines(dice: Random, plan: DefectPlan, bad: int, limit: int) -> Defe
         agent_seconds=6 if KEEPS_TAINT in drawn and plan.agent_seconds is None else plan.agent_seconds,
         machines_have_conditions=not {FAILS_DEVICES, SILENT}.isdisjoint(drawn),
     )
+
+
+def _with_unfit_machines(dice: Random, plan: DefectPlan) -> DefectPlan:
+    """Return the plan in which some bad machines come up, and refuse their pods only then."""
+    kinds = [FOREIGN_TAINT, FEW_GPUS, *(ODD_MODEL, TAINTED_GPUS, LOSES_POOL) * (2 * plan.has_dra)]
+    drawn = (
+        Defect(dice.choice(kinds)) if defect.is_bad and dice.random() < 0.35 else defect for defect in plan.machines
+    )
+    return plan._replace(machines=tuple(drawn))
 
 
 def _work(dice: Random, gpus: int, *, has_dra: bool) -> Iterator[Wish]:

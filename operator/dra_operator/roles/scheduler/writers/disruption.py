@@ -23,6 +23,7 @@ from dra_scheduling.disruption import (
     Create,
     MarkClosed,
     MarkNodeClaim,
+    MarkUnfit,
     Remove,
     Reopen,
     Stay,
@@ -34,6 +35,7 @@ from dra_scheduling.inventory.replacements import CLOSED, DISRUPTION, OVER_LIMIT
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
+from dra_scheduling.nodeclaims.unfit_mark import UNFIT
 from dra_scheduling.wire import key_of, write, write_value
 
 DISRUPTING = "Disrupting"
@@ -97,6 +99,8 @@ class DisruptionWriter(QueuedWriter):
             case MarkClosed(claim=claim, record=closed, notice=notice):
                 await self._annotate(claim, {CLOSED: closed.text if closed else None})
                 self.recorder.report(normal(claim, NODE_CLOSED if closed else NODE_REOPENED, f"Node {notice}"))
+            case MarkUnfit(claim=claim, mark=mark):
+                await self._annotate(claim, {UNFIT: mark.text if mark else None})
             case AbandonDecision(claim=claim, retry_after=until, notice=notice):
                 await self._annotate(claim, {DISRUPTION: None, RETRY_AFTER: until})
                 self.recorder.report(warning(claim, GIVEN_UP, f"Node stays after all: {notice}"))

@@ -1,0 +1,103 @@
+"""Finds the empty new nodes that refuse a pod which they would take if they were as promised, whatever the reason."""
+
+from collections.abc import Iterator, Sequence
+
+from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.disruption.do_not_disrupt import is_protected
+from dra_scheduling.disruption.view import DisruptionView
+from dra_scheduling.inventory.delegation import is_delegated
+from dra_scheduling.inventory.replacements import is_to_go
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.nodeclaims.conditions import INITIALIZED, is_own
+from dra_scheduling.nodeclaims.launch_failures import shortfall
+from dra_scheduling.nodeclaims.lifecycle import label_mismatch
+from dra_scheduling.nodeclaims.running_jobs import is_occupant
+from dra_scheduling.nodeclaims.unfit_mark import UNFIT, UnfitMark, unfit_mark
+from dra_scheduling.provisioning.hosts.evaluation import evaluate_host
+from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, host_of_node
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised
+from dra_scheduling.provisioning.loop_guard import OF_DEVICES, foreign_taint
+from dra_scheduling.provisioning.pending_pod import PendingPod, ask
+from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
+
+
+def changed_marks(view: DisruptionView, now: str) -> Iterator[tuple[NodeClaim, UnfitMark | None]]:
+    """Yield the NodeClaims whose mark is to be written or, with None, removed. `now` is RFC 3339 text."""
+    for claim in view.cache.of_pods.each(_if_concerned, view).values():
+        before = unfit_mark(claim)
+        found = _mark(view, claim, since=before.since if before else now, now=now)
+        if found != before:
+            yield claim, found
+
+
+def _if_concerned(view: DisruptionView, claim: NodeClaim) -> NodeClaim | None:
+    if is_to_go(claim) or not (is_own(claim) or is_delegated(claim)):
+        return None
+    return claim if UNFIT in claim.metadata.annotations or _waiting_beside(view, claim) else None
+
+
+def _waiting_beside(view: DisruptionView, claim: NodeClaim) -> list[Pod]:
+    """Return the pending pods of a NodeClaim whose node is initialized and empty."""
+    cluster = view.cluster
+    state = cluster.nodes.get(claim.status.node_name)
+    if state is None or state.node.is_being_set_up or not claim.holds(INITIALIZED):
+        return []
+    waiting = list(filter(cluster.is_pending, cluster.nominated_pods(claim)))
+    return waiting if waiting and not any(map(is_occupant, view.pods_on(state.node.name))) else []
+
+
+def _mark(view: DisruptionView, claim: NodeClaim, *, since: str, now: str) -> UnfitMark | None:
+    cluster, name = view.cluster, claim.status.node_name
+    # Failed binds have a way out of their own.
+    pods = [pod for pod in _waiting_beside(view, claim) if name not in cluster.failures.avoided_by(pod)]
+    if not pods or _is_spoken_for(view, claim, cluster.nodes[name].node, pods):
+        return None
+    if (promised := as_promised(cluster, claim)) is None:
+        return None
+    state, answers = cluster.nodes[name], (ask(cluster, pod, view.situation.replanning) for pod in pods)
+    asked = [answer for answer in answers if not isinstance(answer, Refusal)]
+    unplanned = _refusals(view, promised, asked, now)
+    planned = [pending for pending in asked if pending not in unplanned]
+    for pending, why in _refusals(view, host_of_node(state), planned, now).items():
+        if why.reason != OUT_OF_BUDGET:
+            of_devices = pending.pod_class.has_devices and (why.wake & OF_DEVICES or shortfall(claim, state.node))
+            uid = pending.pod.metadata.uid
+            return UnfitMark(since=since, pod_uid=uid, message=why.message, fault="devices" if of_devices else "node")
+    # Affinity and spread were left out. They hold as planned unless the node is somewhere else.
+    tied = next((pending.pod for pending in planned if pending.domains), None)
+    if tied is not None and label_mismatch(claim, state.node) is not None:
+        message = "its affinity or spread was planned with other labels"
+        return UnfitMark(since=since, pod_uid=tied.metadata.uid, message=message, fault="node")
+    return None
+
+
+def _is_spoken_for(view: DisruptionView, claim: NodeClaim, node: Node, pods: Sequence[Pod]) -> bool:
+    """Whether others count on the node, or somebody has closed it and wants it kept, perhaps to examine it."""
+    is_held = any(hold.pod or hold.reservation for hold in view.cluster.holds.on(node.name))
+    if is_held or view.held_by_others(node.name) or node.spec.unschedulable or view.cluster.is_closing(node.name):
+        return True
+    # On a node of Karpenter that annotation is ours.
+    is_kept = is_own(claim) and (is_protected(claim.metadata) or is_protected(node.metadata))
+    return is_kept and any(foreign_taint(claim, node, pod) for pod in pods)
+
+
+def _refusals(
+    view: DisruptionView, host: PlannedNode, pods: Sequence[PendingPod], now: str
+) -> dict[PendingPod, Refusal]:
+    """Return whom the host refuses if it takes the pods in turn: the members of a gang start together or not at all."""
+    refused: dict[PendingPod, Refusal] = {}
+    with view.cluster.statement():
+        context = Hosts(view.cluster, SearchBudget(), now, view.situation.without_hosts).context
+        for asked in pods:
+            context.effort.of_pod = 0
+            for variant in asked.variants:
+                answer = evaluate_host(host, asked, variant, context)
+                if isinstance(answer, HostPlacement):
+                    host.reserve(asked, answer, context)
+                    refused.pop(asked, None)
+                    break
+                refused[asked] = answer
+    return refused
