@@ -269,7 +269,7 @@ class Decision:
 
     def faults(self) -> Faults:
         wrongs, name = self._wrongs, self.gang.name
-        if not self._own or wrongs.untold or self.gang.awaits_submitter:
+        if not self._own or wrongs.untold or self.gang.workload.has_submitter:
             return
         if needless := next(filter(self._is_needless, self._units()), None):
             yield "needless", f"{name} would also have room if {names(needless)} stayed"
