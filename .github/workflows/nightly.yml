@@ -23,7 +23,7 @@ jobs:
       # All but e2e, which needs root.
       - run: >-
           make verify ONLY="full brute-force docs nvidia workloads machines oracle guarantee guarantee-real histories upstream smoke
-          fuzz soak neighbours guests models services day-two chores bad-hardware"
+          fuzz soak neighbours guests models services day-two chores bad-hardware partners"
         # A job has six hours, and the logs are still to be saved.
         timeout-minutes: 340
       - uses: actions/upload-artifact@v7

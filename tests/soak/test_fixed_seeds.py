@@ -11,6 +11,7 @@ import pytest
 from dra_histories.day_two_plans import FIRST_DAY_TWO
 from dra_histories.model_plans import FIRST_MODELS
 from dra_histories.node_fault_plans import FIRST_NODE_FAULTS
+from dra_histories.partner_plans import FIRST_PARTNERS
 from dra_histories.service_plans import FIRST_SERVICES
 from dra_histories.two_way_plans import FIRST_TWO_WAYS
 from dra_soak.__main__ import main
@@ -53,6 +54,7 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
         FIRST_MODELS + 54,
         FIRST_WITH_GUESTS + 50,
         FIRST_CHORES,
+        FIRST_PARTNERS + 1,
     ],
     ids=[
         "shards",
@@ -66,6 +68,7 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
         "volumes beside a node with MIG",
         "a drained leader's workers",
         "chores",
+        "partners",
     ],
 )
 def test_the_invariants_hold_in_other_kinds_of_seeds(seed: int) -> None:

@@ -48,6 +48,7 @@ SOAKS = {
     "day-two": ("FIRST=13000000",),
     "chores": ("FIRST=70000000",),
     "bad-hardware": ("FIRST=80000000",),
+    "partners": ("FIRST=90000000",),
 }
 OF_ONE_SIZE = (
     Suite("full", ("make", "test-all", "FULL=1")),

@@ -267,9 +267,15 @@ class Decision:
     def is_within_quota(self) -> bool:
         return bool(self._own) and is_within_quota(self._books, self._wrongs.quotas, self._ask, self._own)
 
+    @property
+    def _needs_untold_place(self) -> bool:
+        """Whether it is a RayJob whose submitter is yet to come. That place is told only after the decision."""
+        job, made = self.gang.workload, (pod.made for pod in self._books.pods.values())
+        return job.has_submitter and not any(pod.workload == job.workload and pod.part == ev.SUBMITTER for pod in made)
+
     def faults(self) -> Faults:
         wrongs, name = self._wrongs, self.gang.name
-        if not self._own or wrongs.untold or self.gang.workload.has_submitter:
+        if not self._own or wrongs.untold or self._needs_untold_place:
             return
         if needless := next(filter(self._is_needless, self._units()), None):
             yield "needless", f"{name} would also have room if {names(needless)} stayed"
