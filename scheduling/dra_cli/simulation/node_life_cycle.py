@@ -34,7 +34,7 @@ from dra_scheduling.model.storage import CSINode
 from dra_scheduling.nodeclaims import conditions as life_cycle
 from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, Evict
 from dra_scheduling.nodeclaims.termination import termination_step
-from dra_scheduling.nodeclaims.unfit_mark import UNFIT
+from dra_scheduling.nodeclaims.unfit_mark import UNFIT, UnfitMark
 from dra_scheduling.provisioning import is_in_flight
 from dra_scheduling.wire import KubernetesObject
 
@@ -52,6 +52,8 @@ class SimulatedNodes:
         self._catalogue = Catalogue(played.cluster)
         self._due: dict[str, float] = {}
         """When each NodeClaim that is on its way, or on its way out, is looked at next."""
+        self._retried: set[str] = set()
+        """The UIDs of the pods whose unfit node was deleted."""
         for claim in self._api.of(NodeClaim):
             self._observe(claim, exists=True)
         self._api.watchers.append(self._observe)
@@ -127,12 +129,11 @@ class SimulatedNodes:
                     self._annotate(claim, {DISRUPTION: record.text})
                 case MarkClosed(claim=claim, record=closed):
                     self._annotate(claim, {CLOSED: closed.text if closed else ""})
-                case MarkUnfit(claim=claim, mark=None):
-                    self._annotate(claim, {UNFIT: ""})
+                case MarkUnfit(claim=claim, mark=mark):
+                    self._mark_unfit(claim, mark)
                 case AbandonDecision(claim=claim, retry_after=until):
                     self._annotate(claim, {DISRUPTION: "", RETRY_AFTER: until})
-                case Remove(claim=claim) | MarkUnfit(claim=claim):
-                    # No simulated node mends itself, so its deadline is not waited for.
+                case Remove(claim=claim):
                     self._delete(claim)
                 case Close(node=node) | Reopen(node=node):
                     self._close(node, is_closed=isinstance(step, Close))
@@ -142,6 +143,14 @@ class SimulatedNodes:
                     pass
         created = frozenset(step.claim.name for step in steps if isinstance(step, Create))
         self._scheduler.observe(DisruptionWrites(created), self._api.time)
+
+    def _mark_unfit(self, claim: NodeClaim, mark: UnfitMark | None) -> None:
+        """No simulated node mends itself, so it goes at once. No type backs off, so each pod gets one more try."""
+        if mark is None or mark.pod_uid in self._retried:
+            self._annotate(claim, {UNFIT: mark.text if mark else ""})
+        else:
+            self._retried.add(mark.pod_uid)
+            self._delete(claim)
 
     def _annotate(self, claim: NodeClaim, changes: Mapping[str, str]) -> None:
         if (stored := self._api.get(NodeClaim, ObjectKey("", claim.name))) is not None:

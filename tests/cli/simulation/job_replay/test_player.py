@@ -1,6 +1,7 @@
 """What becomes of jobs over time. The expected figures are worked out by hand."""
 
 import random
+from itertools import count
 
 import pytest
 from msgspec.structs import replace
@@ -10,8 +11,10 @@ from dra_cases.sampling import sample_size
 from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_replay.player import JobReplay
 from dra_cli.simulation.job_tables.rows import JobRow
+from dra_cli.simulation.provider import Provider
 from dra_loop.replays import play
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.victims.settings import EvictionSettings
 
 pytestmark = pytest.mark.slow
@@ -287,3 +290,18 @@ def test_a_watcher_sees_who_waits_at_each_moment():
     )
 
     assert (seen[0], seen[60], seen[120]) == ([1], [], [])
+
+
+@pytest.mark.parametrize(("bad_nodes", "finished"), [(1, 1), (100, 0)])
+def test_a_node_that_refuses_its_pod_is_replaced_only_once(replay, monkeypatch, bad_nodes, finished):
+    arrivals, launches = Provider.arrivals, count()
+
+    def without_devices(provider, claim):
+        is_bad = next(launches) < bad_nodes
+        return tuple(value for value in arrivals(provider, claim) if not (is_bad and isinstance(value, ResourceSlice)))
+
+    monkeypatch.setattr(Provider, "arrivals", without_devices)
+
+    run = replay(table("a,0,600,8"), [gpu_class(), machine("large", 8, 36), node_pool()])
+
+    assert (run["finished"], run["nodes"]["launched"]) == (finished, 2)
