@@ -201,3 +201,12 @@ def test_newer_annotations_of_a_node_claim_are_not_acted_on():
 
     assert found == [record, record, None]
     assert [len(nominees_of(read(annotated(claim, NOMINATED_PODS_VERSION, one)))) for one in "12"] == [1, 0]
+
+
+@pytest.mark.parametrize("name", ["closed", "unfit"])
+def test_dra_refuses_a_nodeclaim_with_a_newer_mark(tmp_path, capsys, name):
+    claim = annotated(stored("NodeClaim")[0], f"dra-scheduler.dev/{name}", newer("{}"))
+
+    code, printed = simulated(tmp_path, capsys, {"apiVersion": "v1", "kind": "List", "items": [claim]})
+
+    assert (code, NEWER in printed.err) == (2, True)

@@ -13,7 +13,8 @@ VERSION_KEY = "formatVersion"
 NOMINATED_PODS_VERSION = "dra-scheduler.dev/nominated-pods-version"
 DUMP_VERSION = "dra-scheduler.dev/dump-version"
 JSON_OBJECTS = tuple(
-    f"dra-scheduler.dev/{name}" for name in ("guarded-fields", "carried-fields", "workload", "disruption", "replaces")
+    f"dra-scheduler.dev/{name}"
+    for name in ("guarded-fields", "carried-fields", "workload", "disruption", "replaces", "closed", "unfit")
 )
 """The annotations that have the key."""
 _START = f'{{"{VERSION_KEY}":{FORMAT_VERSION},'
