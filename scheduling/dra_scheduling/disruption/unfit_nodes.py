@@ -1,4 +1,7 @@
-"""Finds the empty new nodes that refuse a pod which they would take if they were as promised, whatever the reason."""
+"""Finds the empty new nodes that refuse a pod which they would take if they were as promised, whatever the reason.
+
+A node that took its pod and never started it is marked too, once that pod is evicted.
+"""
 
 from collections.abc import Iterator, Sequence
 
@@ -19,18 +22,38 @@ from dra_scheduling.nodeclaims.unfit_mark import UNFIT, UnfitMark, unfit_mark
 from dra_scheduling.provisioning.hosts.evaluation import evaluate_host
 from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, host_of_node
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised
-from dra_scheduling.provisioning.loop_guard import OF_DEVICES, foreign_taint
+from dra_scheduling.provisioning.loop_guard import OF_DEVICES, bought_in_vain, foreign_taint
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
+from dra_scheduling.state.unstarted_pods import UnstartedPod
 
 
 def changed_marks(view: DisruptionView, now: str) -> Iterator[tuple[NodeClaim, UnfitMark | None]]:
     """Yield the NodeClaims whose mark is to be written or, with None, removed. `now` is RFC 3339 text."""
-    for claim in view.cache.of_pods.each(_if_concerned, view).values():
+    moves = (move for move in view.cluster.failures.unstarted.moved.values() if move.closed_until)
+    in_vain = {claim.name: (claim, move) for move in moves if (claim := bought_in_vain(view.cluster, move))}
+    concerned = {name: (claim, None) for name, claim in view.cache.of_pods.each(_if_concerned, view).items()}
+    for claim, move in (concerned | in_vain).values():
         before = unfit_mark(claim)
-        found = _mark(view, claim, since=before.since if before else now, now=now)
+        since = before.since if before else now
+        found = _overdue_mark(view, claim, move, since) if move else _mark(view, claim, since=since, now=now)
         if found != before:
             yield claim, found
+
+
+def is_kept(claim: NodeClaim, node: Node) -> bool:
+    """Whether somebody has asked that the node stays. On a node of Karpenter that annotation is ours."""
+    return is_own(claim) and (is_protected(claim.metadata) or is_protected(node.metadata))
+
+
+def _overdue_mark(view: DisruptionView, claim: NodeClaim, move: UnstartedPod, since: str) -> UnfitMark | None:
+    node, doubt = view.cluster.nodes[move.node].node, view.cluster.failures.doubts.get(move.node)
+    if doubt is None or is_kept(claim, node) or _is_spoken_for(view, claim, node, ()):
+        return None
+    message = f"node {move.node} did not start pod {move.pod}"
+    return UnfitMark(
+        since=since, pod_uid="", message=message, fault="devices" if doubt.of_devices else "node", is_overdue=True
+    )
 
 
 def _if_concerned(view: DisruptionView, claim: NodeClaim) -> NodeClaim | None:
@@ -79,9 +102,7 @@ def _is_spoken_for(view: DisruptionView, claim: NodeClaim, node: Node, pods: Seq
     is_held = any(hold.pod or hold.reservation for hold in view.cluster.holds.on(node.name))
     if is_held or view.held_by_others(node.name) or node.spec.unschedulable or view.cluster.is_closing(node.name):
         return True
-    # On a node of Karpenter that annotation is ours.
-    is_kept = is_own(claim) and (is_protected(claim.metadata) or is_protected(node.metadata))
-    return is_kept and any(foreign_taint(claim, node, pod) for pod in pods)
+    return is_kept(claim, node) and any(foreign_taint(claim, node, pod) for pod in pods)
 
 
 def _refusals(

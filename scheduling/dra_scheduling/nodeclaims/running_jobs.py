@@ -1,5 +1,7 @@
 """Which pods keep a node that has missed its deadline. Other schedulers do not wait for its initialization."""
 
+from collections.abc import Iterable
+
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
 from dra_scheduling.jobs.families.family import Lifetime
@@ -12,6 +14,11 @@ from dra_scheduling.nodeclaims.termination import is_tied_to_node
 def is_occupant(pod: Pod) -> bool:
     """Whether the pod keeps its node from being empty."""
     return not (pod.is_finished or is_tied_to_node(pod))
+
+
+def is_emptied(pods: Iterable[Pod]) -> bool:
+    """Whether a node's occupants are all deleted before their start. A driver that fails may never release them."""
+    return all(pod.metadata.is_deleting and not pod.has_started for pod in pods if is_occupant(pod))
 
 
 def would_lose_work(pod: Pod) -> bool:

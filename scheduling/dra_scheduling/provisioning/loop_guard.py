@@ -16,6 +16,7 @@ from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.taint_toleration import taint_text, untolerated
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
+from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import is_to_go
 from dra_scheduling.model.crds.instancetypes import Failure
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -24,6 +25,7 @@ from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.nodeclaims.initialization import is_given_up
 from dra_scheduling.nodeclaims.launch_failures import has_failed, shortfall
 from dra_scheduling.nodeclaims.lifecycle import gate_begins
+from dra_scheduling.nodeclaims.running_jobs import is_emptied
 from dra_scheduling.provisioning.gangs.waiting import gang_of
 from dra_scheduling.provisioning.hosts.evaluation import evaluate_host
 from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, host_of_node
@@ -32,10 +34,19 @@ from dra_scheduling.provisioning.hosts.new_hosts import LIMIT_REACHED
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
+from dra_scheduling.state.node_failures import controller_name
 from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.state.unstarted_pods import UnstartedPod
 
 OF_DEVICES = ClusterEvent.DEVICES | ClusterEvent.SLICES
 NODE_TAINTED = "NodeTainted"
+GIVING_UP_SECONDS = 60.0
+"""So long at most a moved pod's replacement waits for its type's back-off: the next machine might be no better."""
+GIVING_UP = Refusal(
+    reason="NodeDoesNotHelp",
+    message="the node that was launched for it did not start it, and is given up first",
+    wake=ClusterEvent.SUPPLY | ClusterEvent.NODE,
+)
 
 
 def would_repeat_failure(
@@ -63,6 +74,23 @@ def would_repeat_failure(
         kind = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, "its type")
         return _refusal(cluster.nodes[node.name], kind, asked, context)
     return None
+
+
+def bought_in_vain(cluster: Cluster, move: UnstartedPod) -> NodeClaim | None:
+    """Return the NodeClaim that was made for a moved pod, if nothing else is on its node and it is still there."""
+    state = cluster.nodes.get(move.node)
+    if state is None or not is_emptied(cluster.placements.pods_on(move.node)):
+        return None
+    claims = filter(None, map(cluster.inventory.claims.get, cluster.inventory.claims_of_node(state.node)))
+    made = (claim for claim in claims if any(nominee.key == move.pod for nominee in nominees_of(claim)))
+    return next((claim for claim in made if not is_to_go(claim)), None)
+
+
+def awaits_back_off_until(cluster: Cluster, pod: Pod) -> float:
+    """Return until when the pod waits for the failure of its predecessor's machine to be counted; 0 if it does not."""
+    unstarted = cluster.failures.unstarted
+    move = unstarted.closing(controller_name(pod)) if unstarted.moved else None
+    return move.evicted_at + GIVING_UP_SECONDS if move and bought_in_vain(cluster, move) else 0.0
 
 
 def may_have_use_for(cluster: Cluster, pod: Pod, claim: NodeClaim, situation: PendingChanges, now: float) -> bool:

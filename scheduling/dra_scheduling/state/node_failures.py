@@ -9,7 +9,7 @@ or its replacement would return to the same node for ever. There are four answer
 4. Until a pod has started there again, no other node is removed on the strength of its room.
 
 `kubelet_rejections` and `failed_binds` count the failures, and say whom they concern. For `unstarted_pods`
-there are only the first and the last answer, since the cause is often the pod's own.
+the cause is often the pod's own, so the node is refused only to a controller whose pod was moved from there.
 """
 
 from collections.abc import Callable
@@ -24,7 +24,7 @@ from dra_scheduling.state.cluster_clock import ClusterClock
 from dra_scheduling.state.failed_binds import MOST_REMEMBERED, FailedBind, FailedBinds
 from dra_scheduling.state.kubelet_rejections import Avoidance, KubeletRejections
 from dra_scheduling.state.node_state import charge_of
-from dra_scheduling.state.unstarted_pods import UnstartedPod, UnstartedPods
+from dra_scheduling.state.unstarted_pods import NOT_STARTED, UnstartedPod, UnstartedPods
 
 MAY_BE_REJECTED = "another kubelet may reject it too"
 MAY_FAIL_AGAIN = "its bind may fail on another node too"
@@ -84,6 +84,12 @@ class NodeFailures:
         self._doubt(pod.spec.node_name, deadline, of_devices=pod.has_claims)
         self.unstarted_changed()
 
+    def add_move(self, pod: Pod, move: UnstartedPod) -> None:
+        """Take note that an overdue pod is evicted. Pods that have started there before say nothing of its fault."""
+        self.unstarted.moved.setdefault(move.controller, move)
+        self._doubt(move.node, move.evicted_at, of_devices=pod.has_claims)
+        self.unstarted_changed()
+
     def unstarted_changed(self) -> None:
         """Take note that `unstarted` was given other pods."""
         self.unstarted.is_outdated = True
@@ -131,6 +137,8 @@ class NodeFailures:
         if not self.has_any:
             return {}
         closed = sorted((one.node, Avoidance(one.closed_until, "", one.fault)) for one in self.closed_binds(pod))
+        if self.unstarted.moved and (move := self.unstarted.closing(controller_name(pod))):
+            closed.append((move.node, Avoidance(move.closed_until, NOT_STARTED)))
         return dict(closed) | self.rejections.avoided_by(pod)
 
     def against_new_node(self, pod: Pod) -> str:

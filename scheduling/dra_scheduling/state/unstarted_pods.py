@@ -6,6 +6,8 @@ before fails, so the cause may be the pod's own: a missing Secret, a bad device 
 """
 
 import re
+from collections.abc import Iterator
+from contextlib import contextmanager
 from math import inf
 
 from dra_scheduling.basics.times import seconds_of
@@ -14,6 +16,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import HAS_SANDBOX, Node, Pod
 from dra_scheduling.waits import WaitKind
 
+NOT_STARTED = "PodNotStarted"
 REPORTS_BEFORE_PULL = (1, 36)
 _VERSION = re.compile(r"v(\d{1,4})\.(\d{1,4})\b")
 
@@ -54,6 +57,10 @@ class UnstartedPod(Value, frozen=True):
     evicted_at: float = 0.0
     told: str = ""
     """The message of its last Event."""
+    closed_until: float = 0.0
+    """After a move, until when the node is refused to the controller's pods; 0 once it is open."""
+    has_helped: bool = False
+    """Whether a later pod of the controller has started on another node."""
 
 
 class UnstartedPods:
@@ -75,6 +82,21 @@ class UnstartedPods:
         """Return the nodes that have not started this controller's pods."""
         self._update()
         return self._nodes_of.get(controller, set())
+
+    def closing(self, controller: str) -> UnstartedPod | None:
+        """Return the move that keeps this controller's pods off a node."""
+        move = self.moved.get(controller)
+        return move if move is not None and move.closed_until else None
+
+    @contextmanager
+    def assuming(self, move: UnstartedPod) -> Iterator[None]:
+        """Count the move for a trial, unless its controller has one."""
+        before = self.moved
+        self.moved = {move.controller: move} | before
+        try:
+            yield
+        finally:
+            self.moved, self.is_outdated = before, True
 
     def tried_last_in(self, namespace: str) -> dict[str, float]:
         """Return the nodes that the pods of a namespace try last, each with its last missed deadline.

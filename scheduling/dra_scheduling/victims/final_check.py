@@ -17,10 +17,11 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.collisions import Collision, Contested
 from dra_scheduling.cluster.missing_nodes import MissingNodes
 from dra_scheduling.cluster.pod_placement import NodeHints, decide_pod
-from dra_scheduling.cluster.restarts import REFUSED_BY_QUEUE, lost_pods, queue_refusals
+from dra_scheduling.cluster.restarts import REFUSED_BY_QUEUE, ReturnRisk, lost_pods, queue_refusals
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
+from dra_scheduling.disruption.unfit_nodes import is_kept
 from dra_scheduling.gangs.foreign_members import is_shared
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.readiness import has_been_ready
@@ -29,9 +30,12 @@ from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
 from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.eviction_causes import EvictionDetail
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.loop_guard import bought_in_vain
+from dra_scheduling.provisioning.nodepool_limits import Limits
+from dra_scheduling.provisioning.planner import Planner, PlanOptions
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.node_failures import controller_name
-from dra_scheduling.state.unstarted_pods import may_be_pulling, start_deadline
+from dra_scheduling.state.unstarted_pods import UnstartedPod, may_be_pulling, start_deadline
 from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
@@ -53,6 +57,7 @@ from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 IS_OFF = "eviction is off"
 NOT_REPLACED = "no controller would replace it"
 NOT_AGAINST_BUDGET = "it may not be deleted against a PodDisruptionBudget"
+UNPROVEN = "the replacement of its controller's first moved pod has yet to start"
 CLAIM_SHARED = "its claim is shared, and would keep the device"
 
 
@@ -92,12 +97,6 @@ class Drained(msgspec.Struct, frozen=True):
     under_way: Sequence[Pod] = ()
 
 
-class NeverStarted(msgspec.Struct, frozen=True):
-    """A bound pod that its kubelet has not started in time."""
-
-    pod: Pod
-
-
 class OwnerLosses:
     """The pods that their controllers lose and may not have counted yet, in one state of the cluster."""
 
@@ -130,6 +129,14 @@ class GivingWay(msgspec.Struct, frozen=True):
     losses: OwnerLosses
 
 
+class NeverStarted(msgspec.Struct, frozen=True):
+    """A bound pod that its kubelet has not started in time. `plans` is None where no nodes are launched."""
+
+    pod: Pod
+    losses: OwnerLosses
+    plans: PlanOptions | None = None
+
+
 Eviction = ForJob | Stranded | OnFaultyDevice | GivingWay | Drained | NeverStarted
 
 
@@ -153,7 +160,7 @@ def eviction_obstacle(cluster: Cluster, eviction: Eviction, settings: EvictionSe
         case Stranded():
             objections = _of_stranded(cluster, eviction, settings, now)
         case NeverStarted():
-            objections = _of_unstarted(cluster, eviction.pod, settings, now)
+            objections = _of_unstarted(cluster, eviction, settings, now)
         case ForJob():
             return why if isinstance(why := permitted_victims(cluster, eviction, settings, now), str) else ""
     return next(objections, "")
@@ -366,8 +373,13 @@ def _of_colliding(cluster: Cluster, eviction: GivingWay, settings: EvictionSetti
     yield from _of_one_pod(cluster, pod, (), settings, now)
 
 
-def _of_unstarted(cluster: Cluster, pod: Pod, settings: EvictionSettings, now: float) -> Iterator[str]:
-    jobs, job = cluster.jobs, cluster.jobs.job_of(pod)
+def _of_unstarted(cluster: Cluster, eviction: NeverStarted, settings: EvictionSettings, now: float) -> Iterator[str]:
+    pod, jobs = eviction.pod, cluster.jobs
+    job, retries, move = (
+        jobs.job_of(pod),
+        jobs.retries_left(pod),
+        cluster.failures.unstarted.moved.get(controller_name(pod)),
+    )
     if pod.spec.scheduler_name not in cluster.scheduler_names:
         yield FOREIGN
     if pod.metadata.is_deleting:
@@ -375,16 +387,17 @@ def _of_unstarted(cluster: Cluster, pod: Pod, settings: EvictionSettings, now: f
     yield from _doubts_of_node(cluster, pod, now)
     if job.is_gang or job.is_guest or job.admitted_by or left_behind(cluster, job, (pod,)):
         yield "it belongs to a gang, or another program manages its job"
-    if job.key.kind != LONE_POD and any(member.has_started and not member.is_finished for member in jobs.members(job)):
-        yield "other pods of its job run"
     if any(entry.resource_claim_name for entry in pod.spec.resource_claims) or jobs.kubernetes.claims_of(pod):
         yield CLAIM_SHARED
-    if pod.metadata.controller is not None and jobs.retries_left(pod) < math.inf:
-        yield "its Job would count the eviction as a failure"
     yield from (f"it {why}" for why in lost_pods(cluster, (pod,)).values())
     yield from _of_one_pod(cluster, pod, (), settings, now)
-    if not _fits_elsewhere(cluster, pod):
-        yield "no other node has room for it"
+    if retries < math.inf and eviction.losses.with_pod(pod) >= retries:
+        yield f"it {ReturnRisk.LAST_RETRY.value}"
+    # The cause may be the pods' own. So only the first move may cost a retry or a machine before that is ruled out.
+    is_in_doubt = move is not None and move.pod != pod.key and not move.has_helped
+    if is_in_doubt and retries < math.inf:
+        yield UNPROVEN
+    yield from _of_next_place(cluster, pod, None if is_in_doubt else eviction.plans)
 
 
 def _doubts_of_node(cluster: Cluster, pod: Pod, now: float) -> Iterator[str]:
@@ -410,13 +423,27 @@ def _doubts_of_node(cluster: Cluster, pod: Pod, now: float) -> Iterator[str]:
         yield "a pod of its controller was moved before"
 
 
-def _fits_elsewhere(cluster: Cluster, pod: Pod) -> bool:
-    """Whether the pod's replacement would get a node on which nothing like it has failed."""
+def _of_next_place(cluster: Cluster, pod: Pod, plans: PlanOptions | None) -> Iterator[str]:
+    """Yield an objection unless the pod's replacement would get a new node, or one where nothing like it has failed."""
     failed = tuple(failure.node for failure in cluster.failures.failed_nodes(pod))
-    with cluster.statement() as trial:
+    move = UnstartedPod(pod.key, pod.spec.node_name, controller_name(pod), 0.0, closed_until=1.0)
+    with cluster.statement() as trial, cluster.failures.unstarted.assuming(move):
         trial.evict(pod, EvictedAs.GONE)
-        place, _ = decide_pod(cluster, trial.recreate(pod), SearchBudget(), NodeHints(failed=failed))
-    return isinstance(place, Assignment) and place.node not in {*failed, pod.spec.node_name}
+        successor = trial.recreate(pod)
+        place, _ = decide_pod(cluster, successor, SearchBudget(), NodeHints(failed=failed))
+        if isinstance(place, Assignment):
+            has_place = place.node not in {*failed, move.node}
+        else:
+            has_place = plans is not None and _gets_new_node(cluster, successor, move, plans)
+    if not has_place:
+        yield "no other node has room for it" + (", and none would be launched" if plans else "")
+
+
+def _gets_new_node(cluster: Cluster, successor: Pod, move: UnstartedPod, plans: PlanOptions) -> bool:
+    limits = Limits(cluster)
+    if (claim := bought_in_vain(cluster, move)) and not is_kept(claim, cluster.nodes[move.node].node):
+        limits = limits.without(frozenset({move.node}), frozenset({claim.name}))
+    return any(found.node_claim for found in Planner(cluster, plans, limits=limits).run((successor,)).nominations)
 
 
 def _of_one_pod(

@@ -61,9 +61,10 @@ def stays(world: World, name: str, why: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("kind", "spec", "by_claim"), [("ReplicaSet", {}, True), ("Job", FREE_EVICTIONS, True), ("StatefulSet", {}, False)]
+    ("kind", "spec", "by_claim"),
+    [("ReplicaSet", {}, True), ("Job", FREE_EVICTIONS, True), ("Job", {}, True), ("StatefulSet", {}, False)],
 )
-def test_a_pod_that_comes_back_for_free_is_moved_after_the_deadline(
+def test_a_pod_that_comes_back_is_moved_after_the_deadline(
     world: World, kind: str, spec: Json, *, by_claim: bool
 ) -> None:
     two_nodes(world)
@@ -89,6 +90,9 @@ def test_a_pod_whose_replacement_fares_no_better_is_moved_only_once(world: World
     add_pod(world, "first", owned)
     report(world, "first")
     wait_for_eviction(world, "first")
+    # This opens the node again.
+    add_pod(world, "other", {}, on=world.named("n1"))
+    report(world, "other", started, ago=0)
 
     add_pod(world, "second", owned, on=world.named(on))
     report(world, "second", ago=0)
@@ -122,12 +126,46 @@ def test_a_new_leader_keeps_the_deadline(world: World, scheduler: RunningOperato
     wait_for_eviction(world, "first")
 
 
-def test_a_job_that_counts_evictions_keeps_its_retries(world: World) -> None:
+def test_a_job_keeps_its_last_retry(world: World) -> None:
     two_nodes(world)
-    add_pod(world, "first", controller(world, "Job"))
+    add_pod(world, "first", controller(world, "Job", backoffLimit=1))
     report(world, "first")
 
-    stays(world, "first", "its Job would count the eviction")
+    stays(world, "first", "could use up the last retry")
+
+
+def test_a_job_spends_a_second_retry_only_once_the_first_has_helped(world: World) -> None:
+    two_nodes(world)
+    owned = controller(world, "Job")
+    assert [add_pod(world, name, owned) for name in ("first", "second")] == ["n1", "n1"]
+    report(world, "first")
+    wait_for_eviction(world, "first")
+    report(world, "second")
+    assert add_pod(world, "third", owned) == "n2"
+    stays(world, "second", "has yet to start")
+
+    report(world, "third", started, ago=0)
+
+    wait_for_eviction(world, "second")
+
+
+def test_the_node_is_closed_to_the_replacement_until_it_starts_a_pod(world: World) -> None:
+    two_nodes(world, others=4)
+    owned = controller(world)
+    add_pod(world, "first", owned)
+    report(world, "first")
+    wait_for_eviction(world, "first")
+    world.remove(NODES, world.named("n2"))
+    world.gpu_node("n3", 1)
+    assert add_pod(world, "filler", {}) == "n3"
+
+    body = manifests.pod("second", GPU)
+    world.create(body | {"metadata": body["metadata"] | owned})
+    world.told("second", "FailedScheduling", "kubelet did not start a pod of its controller")
+
+    assert add_pod(world, "other", {}) == "n1"
+    report(world, "other", started, ago=0)
+    assert world.bound("second") == world.named("n1")
 
 
 @pytest.mark.parametrize("version", ["v1.35.12", ""])
@@ -156,8 +194,8 @@ def test_a_pod_whose_claim_would_tie_its_replacement_to_the_node_stays(world: Wo
     stays(world, "first", "its claim is shared")
 
 
-@pytest.mark.parametrize(("minimum", "why"), [(2, "it belongs to a gang"), (1, "other pods of its job run")])
-def test_a_member_stays_beside_one_that_runs(world: World, minimum: int, why: str) -> None:
+@pytest.mark.parametrize("minimum", [1, 2])
+def test_only_a_gangs_member_stays_beside_one_that_runs(world: World, minimum: int) -> None:
     two_nodes(world)
     group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "work"}}
     world.create(group | {"spec": {"minMember": minimum}})
@@ -169,7 +207,11 @@ def test_a_member_stays_beside_one_that_runs(world: World, minimum: int, why: st
         world.bound(name)
         report(world, name, status)
 
-    stays(world, "first", why)
+    if minimum > 1:
+        stays(world, "first", "it belongs to a gang")
+    else:
+        wait_for_eviction(world, "first")
+        assert world.node_of("second")
 
 
 def test_a_pod_is_moved_only_once_another_node_has_room(world: World) -> None:

@@ -1,5 +1,7 @@
 """One bad machine, node or driver blocks no pod, and the checker finds each fault by which it would."""
 
+from unittest.mock import patch
+
 import pytest
 
 from dra_histories.checker.events import Acted
@@ -13,6 +15,7 @@ from dra_soak.defects.defect_plans import (
     ODD_MODEL,
     TAINTED_GPUS,
     TWO_STEPS,
+    UNPREPARED,
     Defect,
     DefectPlan,
 )
@@ -89,12 +92,42 @@ def test_machines_that_refuse_their_pod_are_given_up_with_a_doubling_pause(kind:
     outcome = play(SoakPlan(FIRST_DEFECTS, (), (), wishes, steps, machines=1, settings=settings, defects=defects))
 
     assert outcome.violation is None
-    first, second, third = [time for time, event in outcome.history if isinstance(event, Acted) and event[0] == "buy"][
-        :3
-    ]
+    first, second, third = times_of("buy", outcome.history)[:3]
     # Missing devices are counted at once, so their pause is over when the machine goes.
     pauses = (0, 0) if kind == FEW_GPUS else (300, 600)
     assert (second - first, third - second) == pytest.approx([1000 + pause for pause in pauses], abs=100)
+
+
+def with_unprepared_machines(wish: Wish, defects: DefectPlan, limit: int) -> SoakPlan:
+    steps, settings = (Step(20, "submit", wish.name),), (("DRA_LEASE_SECONDS", "90"),)
+    return SoakPlan(FIRST_DEFECTS, (), (), (wish,), steps, machines=limit, settings=settings, defects=defects)
+
+
+def times_of(verb: str, history: list) -> list[float]:
+    return [time for time, event in history if isinstance(event, Acted) and event[0] == verb]
+
+
+@pytest.mark.sampled(every=2)
+@pytest.mark.parametrize(("kind", "limit"), [("Job", 1), ("Deployment", 3)])
+def test_a_machine_that_does_not_start_its_pod_is_replaced_after_the_back_off(kind: str, limit: int) -> None:
+    wish = Wish("work", kind, gpus=MACHINE_GPUS, has_claims=True)
+
+    outcome = play(with_unprepared_machines(wish, DefectPlan(machines=(Defect(UNPREPARED),)), limit))
+
+    assert outcome.violation is None
+    (first, second), returned = times_of("buy", outcome.history)[:2], times_of("give back", outcome.history)[0]
+    assert (returned - first, second - first) == pytest.approx([1900, 2200], abs=100)
+
+
+def test_pods_that_start_nowhere_cost_one_more_machine() -> None:
+    wish = Wish("work", "Deployment", gpus=MACHINE_GPUS // 2, size=2, has_claims=True)
+    plan = with_unprepared_machines(wish, DefectPlan(later_machines=Defect(UNPREPARED)), 5)
+
+    # The judge takes the machines for bad, and would end the play at the first that is kept.
+    with patch("dra_soak.checker.bounded_waits.BoundedWaits._overdue", lambda _: ()):
+        history = play(plan._replace(steps=(*plan.steps, Step(4_400, "cancel", "work")))).history
+
+    assert sum(time < 4_400 for time in times_of("buy", history)) == 2
 
 
 def test_a_deadline_that_no_reboot_survives_is_found() -> None:
@@ -111,4 +144,4 @@ def test_the_first_seeds_draw_each_defect_with_the_default_settings() -> None:
 
     assert {name for plan in plans for name, _ in plan.settings} == {"DRA_LEASE_SECONDS"}
     assert len({defect.kind for plan in plans for _, defect in plan.defects.nodes}) == 6
-    assert len({defect.kind for plan in plans for defect in plan.defects.machines}) == 17
+    assert len({defect.kind for plan in plans for defect in plan.defects.machines}) == 18

@@ -177,8 +177,8 @@ waits:
       says: ["not known to end before the maintenance", "in maintenance"]
       text: "Declare a run time that ends before the [maintenance](placement.md#maintenance), or wait for its end."
     - reasons: [NodeRejectsPods]
-      says: ["kubelet keeps rejecting pods"]
-      text: "Read the status of the [rejected pods](../use/failures.md#when-a-node-keeps-rejecting-pods), and repair or cordon the node."
+      says: ["kubelet keeps rejecting pods", "kubelet did not start a pod"]
+      text: "Read the status of the [rejected](../use/failures.md#when-a-node-keeps-rejecting-pods) or [unstarted](../use/failures.md#when-a-node-does-not-start-a-pod) pods, and repair or cordon the node."
     - reasons: [BindsKeepFailing]
       says: ["its binds keep failing"]
       text: "Read the pod's Events `BindFailed`, and repair or cordon the [node](../use/failures.md#when-a-bind-fails)."

@@ -7,24 +7,28 @@ from math import inf
 from msgspec.structs import replace
 
 from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.evictions.eviction_tracker import RETRY_SECONDS, DecidedEvictions
+from dra_scheduling.cycle.nodes.provisioner import Provisioner
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.state.unstarted_pods import UnstartedPod, start_deadline
+from dra_scheduling.state.node_failures import controller_name
+from dra_scheduling.state.unstarted_pods import NOT_STARTED, UnstartedPod, start_deadline
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff
-from dra_scheduling.victims.final_check import NeverStarted, eviction_refusal
+from dra_scheduling.victims.final_check import NeverStarted, OwnerLosses, eviction_refusal
 from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.waits import WaitKind
 
-NOT_STARTED = "PodNotStarted"
 CHECK_SECONDS = 30.0
 """Pods are judged at most this often, and one is evicted each time: its replacement takes the room that was seen."""
+LAUNCH_CHECK_SECONDS = 300.0
+"""With NodePools they are judged at least this often: limits, types and back-offs change unheard."""
 REMEMBERED_SECONDS = 6 * 3_600.0
 """So long a move counts, and beyond that while a pod of the same controller is overdue."""
 
@@ -42,10 +46,15 @@ class OverdueStarts(LoopPart):
     """The deadlines of our bound pods. Those that stay are judged again after a change that could help them."""
 
     def __init__(
-        self, cluster: Cluster, settings: EvictionSettings, evictions: DecidedEvictions, state: OverdueState
+        self,
+        cluster: Cluster,
+        settings: EvictionSettings,
+        evictions: DecidedEvictions,
+        provisioner: Provisioner | None,
+        state: OverdueState,
     ) -> None:
         self._cluster, self._settings, self._evictions = cluster, settings, evictions
-        self._pods = cluster.failures.unstarted
+        self._pods, self._provisioner = cluster.failures.unstarted, provisioner
         self._pods.overdue = {entry.pod: entry for entry in state.overdue}
         self._pods.moved = {entry.controller: entry for entry in state.moved}
         cluster.failures.unstarted_changed()
@@ -62,20 +71,25 @@ class OverdueStarts(LoopPart):
         return {"unstarted": OverdueState(overdue, moved, self._next_check, None if self._due == inf else self._due)}
 
     def next_time(self) -> float | None:
-        """Return the next deadline, or when the overdue pods are judged."""
+        """Return the next deadline, when the overdue pods are judged, or when a node opens."""
         check = max(self._due, self._next_check) if self._pods.overdue else inf
         when = min(check, self._heap[0][0]) if self._heap else check
+        if self._pods.moved:
+            when = min(when, *(move.closed_until or inf for move in self._pods.moved.values()))
         return None if when == inf else when
 
     @hears(Pod, Node, PodDisruptionBudget, wakes=True, foreign=False)
-    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> ClusterEvent | None:  # noqa: ARG002  part of the protocol
         """Follow a pod, and look again at those that stay."""
         if isinstance(change.value, Pod):
+            if self._pods.moved and change.value.status.phase == "Running":
+                self._note_running(change.value)
             self._follow(change.value, is_removed=change.is_removed)
         if self._pods.overdue:
             self._due = 0.0
+        return self._opened(change.now)
 
-    def advance(self, now: float) -> None:
+    def advance(self, now: float) -> ClusterEvent | None:
         """Let deadlines pass, and forget old moves. A standby does so too, and is ready to lead."""
         while self._heap and self._heap[0][0] <= now:
             deadline, key = self._heap[0]
@@ -83,6 +97,7 @@ class OverdueStarts(LoopPart):
             if (pod := self._cluster.pod(key)) is not None:
                 self._cluster.failures.add_unstarted(pod, deadline)
                 self._due = 0.0
+        wake = self._opened(now)
         if self._pods.moved and self._next_sweep <= now:
             self._next_sweep = now + CHECK_SECONDS
             waiting = {entry.controller for entry in self._pods.overdue.values()}
@@ -90,27 +105,50 @@ class OverdueStarts(LoopPart):
                 if move.evicted_at + REMEMBERED_SECONDS <= now and controller not in waiting:
                     del self._pods.moved[controller]
                     self._cluster.failures.unstarted_changed()
+        return wake
 
     def decide(self, now: float) -> Iterator[EvictionRequest]:
         """Yield the first eviction that passes the last check. Those that were tried in vain come last."""
         cluster, overdue = self._cluster, self._pods.overdue
         self._next_check, self._due = now + CHECK_SECONDS, inf
+        losses, plans = OwnerLosses(cluster, []), None
+        if overdue and self._provisioner is not None and self._provisioner.may_launch:
+            plans, self._due = self._provisioner.options(now, existing={}), now + LAUNCH_CHECK_SECONDS
         for entry in sorted(overdue.values(), key=lambda entry: (entry.evicted_at, entry.pod)):
             pod = cluster.placements.pods[entry.pod]
-            if why := eviction_refusal(cluster, NeverStarted(pod), self._settings, now):
+            if why := eviction_refusal(cluster, NeverStarted(pod, losses, plans), self._settings, now):
                 self._due = min(self._due, EvictionBackoff(cluster, now).spared_until((pod,)) or inf)
                 if (message := f"{_lateness(pod)}; it stays: {why}") != entry.told:
                     overdue[entry.pod] = replace(entry, told=message)
                     self._evictions.warn_pod(pod, NOT_STARTED, message)
                 continue
-            overdue[entry.pod] = evicted = replace(entry, evicted_at=now)
-            self._pods.moved.setdefault(entry.controller, evicted)
-            cluster.failures.unstarted_changed()
+            overdue[entry.pod] = replace(entry, evicted_at=now)
+            cluster.failures.add_move(pod, replace(entry, evicted_at=now, closed_until=now + REMEMBERED_SECONDS))
             self._evictions.decided(((pod,),), now, RETRY_SECONDS)
             self._due = 0.0
             message = f"{_lateness(pod)}; it is evicted to be replaced on another node"
             yield EvictionRequest(cluster.jobs.job_of(pod).key, (pod,), message, EvictionCause.NEVER_STARTED)
             return
+
+    def _note_running(self, pod: Pod) -> None:
+        """Take note of what the pod's start says of its controller's move."""
+        move = self._pods.moved.get(controller_name(pod))
+        if move is None:
+            return
+        if pod.spec.node_name != move.node:
+            if move.evicted_at // 1 <= seconds_of(pod.bound_at):
+                self._pods.moved[move.controller] = replace(move, has_helped=True)
+        elif move.closed_until and pod.key in self._pods.overdue:
+            self._pods.moved[move.controller] = replace(move, closed_until=move.evicted_at)
+
+    def _opened(self, now: float) -> ClusterEvent | None:
+        """Open the nodes whose time is over, that have started a pod, or that are no worse than another one."""
+        wake = None
+        for controller, move in self._pods.moved.items():
+            is_cleared = move.node not in self._cluster.failures.doubts or len(self._pods.nodes_of(controller)) > 1
+            if move.closed_until and (move.closed_until <= now or is_cleared):
+                self._pods.moved[controller], wake = replace(move, closed_until=0.0), ClusterEvent.NODE
+        return wake
 
     def _follow(self, pod: Pod, *, is_removed: bool) -> None:
         key, is_awaited = pod.key, not is_removed and self._cluster.jobs.is_ours(pod)

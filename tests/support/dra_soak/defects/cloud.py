@@ -24,7 +24,7 @@ from dra_soak.defects.defect_plans import (
     Defect,
     DefectPlan,
 )
-from dra_soak.defects.hardware import SoakHardware
+from dra_soak.defects.hardware import KUBELET, SoakHardware
 from dra_soak.world import SoakWorld
 
 DRIVER_SECONDS = 15
@@ -140,7 +140,11 @@ class SoakCloud(MachineProvider):
         labels |= {"karpenter.sh/do-not-sync-taints": "true"} if plan.keeps_own_taints else {}
         taints = [UNREGISTERED, *[STARTUP_TAINT] * (plan.agent_seconds is not None)]
         spec = {"providerID": machine.shown.provider_id, "taints": taints}
-        status = {"allocatable": MACHINE_SIZE | {"pods": "110"}, "conditions": [self._ready("True")]}
+        status = {
+            "allocatable": MACHINE_SIZE | {"pods": "110"},
+            "conditions": [self._ready("True")],
+            "nodeInfo": KUBELET,
+        }
         self._world.kubelets.add(machine.name)
         self._world.stored.put(manifest("v1", "Node", machine.name, {"labels": labels}, spec=spec, status=status))
 

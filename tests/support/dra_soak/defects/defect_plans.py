@@ -21,7 +21,7 @@ DENIES, ERRS, REJECTS = "denies Bindings", "fails Bindings", "rejects pods"
 """Of nodes and machines. The first two are the answers 403 and 500."""
 FAILS_DEVICES, SILENT = "fails binding conditions", "meets no binding conditions"
 UNPREPARED = "prepares no claims"
-"""Of nodes only, since such a pod is not moved to a machine that has yet to be bought."""
+"""Of nodes and machines, in seeds of their own."""
 LATE, TWO_STEPS, REBOOTS = "publishes late", "publishes in two steps", "reboots"
 """Of sound machines, which take so many seconds longer. A reboot comes before the driver."""
 SLOW = {LATE: (200, 600), TWO_STEPS: (30, 240), REBOOTS: (60, 300)}
@@ -84,18 +84,20 @@ def defect_plan(seed: int) -> tuple[Plan, DefectPlan]:
 
 
 def _with_unprepared_node(dice: Random) -> tuple[Plan, DefectPlan]:
-    """Return only work that comes back at no cost, and that the sound nodes hold. Any other would stay where it is."""
-    nodes = [NodeSet(f"n{index}", MACHINE_GPUS, has_dra=True) for index in range(dice.choice([2, 3]))]
+    """Return only work that comes back, and for which there is sound room. Any other would stay where it is."""
+    count, machines = dice.choice([(2, 0), (3, 0), (1, 2), (0, 3), (0, 3)])
+    nodes = [NodeSet(f"n{index}", MACHINE_GPUS, has_dra=True) for index in range(count)]
     each = dice.choice([1, 2, 4])
-    room, wishes = MACHINE_GPUS * (len(nodes) - 1) // each, []
+    room, wishes = MACHINE_GPUS * (count + machines - 1) // each, []
     while room and len(wishes) < dice.choice([1, 2, 3, 4]):
         kind = dice.choice(["Deployment", "Job"])
         size = dice.randint(1, min(room, 4)) if kind == "Deployment" else 1
-        wish = Wish(f"{kind.lower()}{len(wishes)}", kind, gpus=each, size=size, ignores_disruptions=True)
+        wish = Wish(f"{kind.lower()}{len(wishes)}", kind, gpus=each, size=size, ignores_disruptions=dice.random() < 0.3)
         wishes.append(wish._replace(has_claims=dice.random() < 0.5, linger=dice.choice([1, 20])))
         room -= size
     steps = sorted(_lives(dice, wishes), key=lambda step: step.time)
-    return Plan(tuple(nodes), (), tuple(wishes), tuple(steps)), DefectPlan(nodes=(("n0", Defect(UNPREPARED)),))
+    defects = DefectPlan(nodes=(("n0", Defect(UNPREPARED)),)) if nodes else DefectPlan(machines=(Defect(UNPREPARED),))
+    return Plan(tuple(nodes), (), tuple(wishes), tuple(steps), machines=machines), defects
 
 
 def _of_nodes(*, has_dra: bool) -> list[str]:
