@@ -25,7 +25,7 @@ from dra_scheduling.disruption import (
     Uncordon,
 )
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
-from dra_scheduling.inventory.replacements import CLOSED, DISRUPTION
+from dra_scheduling.inventory.replacements import CLOSED, DISRUPTION, UNFIT
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
@@ -34,7 +34,7 @@ from dra_scheduling.model.storage import CSINode
 from dra_scheduling.nodeclaims import conditions as life_cycle
 from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, Evict
 from dra_scheduling.nodeclaims.termination import termination_step
-from dra_scheduling.nodeclaims.unfit_mark import UNFIT, UnfitMark
+from dra_scheduling.nodeclaims.unfit_mark import UnfitMark
 from dra_scheduling.provisioning import is_in_flight
 from dra_scheduling.wire import KubernetesObject
 

@@ -3,40 +3,53 @@
 A node that took its pod and never started it is marked too, once that pod is evicted.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from msgspec.structs import replace
 
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption.do_not_disrupt import is_protected
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.inventory.delegation import is_delegated
-from dra_scheduling.inventory.replacements import is_to_go
+from dra_scheduling.inventory.replacements import UNFIT, is_to_go
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.nodeclaims.conditions import INITIALIZED, is_own
-from dra_scheduling.nodeclaims.launch_failures import shortfall
-from dra_scheduling.nodeclaims.lifecycle import label_mismatch
+from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, INITIALIZED, has_taint, is_own
+from dra_scheduling.nodeclaims.launch_failures import failure_at, is_counted, shortfall
+from dra_scheduling.nodeclaims.lifecycle import COUNTING_SECONDS, gate_begins
 from dra_scheduling.nodeclaims.running_jobs import is_occupant
-from dra_scheduling.nodeclaims.unfit_mark import UNFIT, UnfitMark, unfit_mark
+from dra_scheduling.nodeclaims.unfit_mark import UnfitMark, unfit_mark
 from dra_scheduling.provisioning.hosts.evaluation import evaluate_host
 from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, host_of_node
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised
 from dra_scheduling.provisioning.loop_guard import OF_DEVICES, bought_in_vain, foreign_taint
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
+from dra_scheduling.provisioning.topology.promised_domains import misplacement
 from dra_scheduling.state.unstarted_pods import UnstartedPod
 
 
-def changed_marks(view: DisruptionView, now: str) -> Iterator[tuple[NodeClaim, UnfitMark | None]]:
+def concerned_claims(view: DisruptionView) -> Mapping[str, NodeClaim]:
+    """Return the NodeClaims that are marked, or whose empty node a pod waits for, in the order of their names."""
+    return view.cache.of_pods.each(_if_concerned, view)
+
+
+def changed_marks(
+    view: DisruptionView, claims: Iterable[NodeClaim], now: str
+) -> Iterator[tuple[NodeClaim, UnfitMark | None]]:
     """Yield the NodeClaims whose mark is to be written or, with None, removed. `now` is RFC 3339 text."""
     moves = (move for move in view.cluster.failures.unstarted.moved.values() if move.closed_until)
     in_vain = {claim.name: (claim, move) for move in moves if (claim := bought_in_vain(view.cluster, move))}
-    concerned = {name: (claim, None) for name, claim in view.cache.of_pods.each(_if_concerned, view).items()}
+    concerned = {claim.name: (claim, None) for claim in claims}
     for claim, move in (concerned | in_vain).values():
         before = unfit_mark(claim)
         since = before.since if before else now
         found = _overdue_mark(view, claim, move, since) if move else _mark(view, claim, since=since, now=now)
+        if found is not None:
+            found = replace(found, seen=before.seen if before and before.is_fresh(now) else now)
         if found != before:
             yield claim, found
 
@@ -48,7 +61,7 @@ def is_kept(claim: NodeClaim, node: Node) -> bool:
 
 def _overdue_mark(view: DisruptionView, claim: NodeClaim, move: UnstartedPod, since: str) -> UnfitMark | None:
     node, doubt = view.cluster.nodes[move.node].node, view.cluster.failures.doubts.get(move.node)
-    if doubt is None or is_kept(claim, node) or _is_spoken_for(view, claim, node, ()):
+    if doubt is None or is_kept(claim, node) or _is_spoken_for(view, node):
         return None
     message = f"node {move.node} did not start pod {move.pod}"
     return UnfitMark(
@@ -76,12 +89,30 @@ def _mark(view: DisruptionView, claim: NodeClaim, *, since: str, now: str) -> Un
     cluster, name = view.cluster, claim.status.node_name
     # Failed binds have a way out of their own.
     pods = [pod for pod in _waiting_beside(view, claim) if name not in cluster.failures.avoided_by(pod)]
-    if not pods or _is_spoken_for(view, claim, cluster.nodes[name].node, pods):
+    if not pods or _is_spoken_for(view, node := cluster.nodes[name].node):
         return None
+    mark = _refusal_mark(view, claim, pods, since=since, now=now)
+    if mark is None or not (is_kept(claim, node) and any(foreign_taint(claim, node, pod) for pod in pods)):
+        return mark
+    # Somebody may be examining it, so it stays. Its pod gets another node once the type has backed off.
+    begun = claim.since(INITIALIZED)
+    end = max(seconds_of(begun), gate_begins(claim, node)) + view.gate_seconds + COUNTING_SECONDS
+    machine = cluster.inventory.machine_of_claim(claim)
+    kind = None if machine is None else cluster.inventory.instance_type(machine.instance_type)
+    if kind is None or seconds_of(now) >= end or is_counted(kind, claim, failure_at(mark.awaited)):
+        return None
+    return replace(mark, since=begun, is_kept=True)
+
+
+def _refusal_mark(
+    view: DisruptionView, claim: NodeClaim, pods: Sequence[Pod], *, since: str, now: str
+) -> UnfitMark | None:
+    cluster, name = view.cluster, claim.status.node_name
     if (promised := as_promised(cluster, claim)) is None:
         return None
     state, answers = cluster.nodes[name], (ask(cluster, pod, view.situation.replanning) for pod in pods)
     asked = [answer for answer in answers if not isinstance(answer, Refusal)]
+    labels = promised.requirements
     unplanned = _refusals(view, promised, asked, now)
     planned = [pending for pending in asked if pending not in unplanned]
     for pending, why in _refusals(view, host_of_node(state), planned, now).items():
@@ -89,20 +120,17 @@ def _mark(view: DisruptionView, claim: NodeClaim, *, since: str, now: str) -> Un
             of_devices = pending.pod_class.has_devices and (why.wake & OF_DEVICES or shortfall(claim, state.node))
             uid = pending.pod.metadata.uid
             return UnfitMark(since=since, pod_uid=uid, message=why.message, fault="devices" if of_devices else "node")
-    # Affinity and spread were left out. They hold as planned unless the node is somewhere else.
-    tied = next((pending.pod for pending in planned if pending.domains), None)
-    if tied is not None and label_mismatch(claim, state.node) is not None:
-        message = "its affinity or spread was planned with other labels"
-        return UnfitMark(since=since, pod_uid=tied.metadata.uid, message=message, fault="node")
+    for pending in planned:
+        if message := misplacement(cluster, pending, labels, state.node):
+            return UnfitMark(since=since, pod_uid=pending.pod.metadata.uid, message=message, fault="node")
     return None
 
 
-def _is_spoken_for(view: DisruptionView, claim: NodeClaim, node: Node, pods: Sequence[Pod]) -> bool:
-    """Whether others count on the node, or somebody has closed it and wants it kept, perhaps to examine it."""
+def _is_spoken_for(view: DisruptionView, node: Node) -> bool:
+    """Whether others count on the node, or somebody has closed it: to remove it, or perhaps to examine it."""
     is_held = any(hold.pod or hold.reservation for hold in view.cluster.holds.on(node.name))
-    if is_held or view.held_by_others(node.name) or node.spec.unschedulable or view.cluster.is_closing(node.name):
-        return True
-    return is_kept(claim, node) and any(foreign_taint(claim, node, pod) for pod in pods)
+    is_closed = node.spec.unschedulable or has_taint(node, DISRUPTED_TAINT) or view.cluster.is_closing(node.name)
+    return is_held or is_closed or bool(view.held_by_others(node.name))
 
 
 def _refusals(

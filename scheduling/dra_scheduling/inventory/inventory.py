@@ -22,7 +22,7 @@ from dra_scheduling.inventory.nodepool_templates import PoolTemplate, template_o
 from dra_scheduling.inventory.nodepool_validation import pool_faults
 from dra_scheduling.inventory.nominations import REQUESTED_DRIVERS, nominees_of, with_nominees
 from dra_scheduling.inventory.observed_nodes import expected_in, is_odd
-from dra_scheduling.inventory.replacements import is_replacement
+from dra_scheduling.inventory.replacements import UNFIT, is_replacement
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -427,9 +427,9 @@ def _written_from(pool: NodePool) -> tuple[object, ...]:
 
 
 def _prospects(claim: NodeClaim) -> tuple[object, ...]:
-    """Return what of a NodeClaim decides what its pool may still make: its machine, and whether it is at its end."""
+    """Return what of a NodeClaim decides what its pool may still make: its machine, and whether it has failed."""
     ended = tuple(one.type for one in claim.status.conditions if one.status == "False")
-    return claim.metadata.labels, claim.metadata.is_deleting, ended
+    return claim.metadata.labels, claim.metadata.is_deleting, ended, UNFIT in claim.metadata.annotations
 
 
 def _with_decided(known: NodeClaim, decided: NodeClaim) -> NodeClaim:

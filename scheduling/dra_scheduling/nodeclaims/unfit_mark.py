@@ -8,10 +8,14 @@ from typing import Literal
 
 import msgspec
 
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.inventory.replacements import UNFIT
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.metadata.format_versions import json_problem, versioned
+from dra_scheduling.waits import WaitKind
 
-UNFIT = "dra-scheduler.dev/unfit"
+FRESH_SECONDS = 120.0
+"""So long a mark is believed, and then renewed. A scheduler that has stopped takes none back."""
 
 
 class UnfitMark(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, rename="camel"):
@@ -23,6 +27,19 @@ class UnfitMark(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, r
     fault: Literal["devices", "node"]
     is_overdue: bool = False
     """The node took the pod and never started it. The deadline has passed, and the pod is evicted."""
+    is_kept: bool = False
+    """The failure is to be counted, but the node stays."""
+    seen: str = ""
+    """When the scheduler last wrote that this is still so."""
+
+    @property
+    def awaited(self) -> WaitKind:
+        """What the NodeClaim waits for."""
+        return WaitKind.PROMISED_DEVICES if self.fault == "devices" else WaitKind.PROMISED_NODE
+
+    def is_fresh(self, now: str) -> bool:
+        """Whether it was seen to be true a short while ago."""
+        return seconds_of(now) < seconds_of(self.seen) + FRESH_SECONDS
 
     @property
     def text(self) -> str:

@@ -4,15 +4,18 @@ from datetime import UTC, datetime, timedelta
 
 from dra_builders import manifests
 from dra_cluster.faults import Match
+from dra_cluster.machines import POOLS
 from dra_cluster.mirror import PODS
 from dra_cluster.planning import nominated
 from dra_cluster.proxy import Proxy
 from dra_cluster.scene import Scene
+from dra_cluster.world import NODES
 from dra_controlplane.client import path_of
 from dra_controlplane.waiting import clock
 
 SETTINGS = {"gate_timeout_seconds": "6", "disruption": "false"}
 """A failed machine is given up even where no node is disrupted."""
+ZONE = "topology.kubernetes.io/zone"
 CREATE = Match(method="POST", path=r"/nodeclaims$")
 
 
@@ -82,6 +85,47 @@ def test_a_node_with_too_few_devices_for_its_pod_is_replaced(scene: Scene) -> No
     scene.mend(name, "unpublished")
 
     assert scene.runs("greedy") == [name]
+
+
+def held_node(scene: Scene, pod: str) -> str:
+    """Waits until the machine for a pod has registered; its drivers have not published yet."""
+    name = scene.waits(pod)
+    scene.until(name, "Registered", "True")
+    return name
+
+
+def test_a_node_in_another_zone_than_its_pod_needs_is_replaced_by_one_of_another_type(scene: Scene) -> None:
+    scene.open_pool(faults={"unpublished": "*"})
+    cheap = scene.machine("cheap", scene.group("gpu", 4))
+    scene.machine("dear", scene.group("gpu", 4), price=9)
+    scene.world.create(manifests.template("train", scene.wants("gpu")))
+    scene.world.pod("train", manifests.from_template("devices", "train"), nodeSelector={ZONE: "a"})
+    misplaced = held_node(scene, "train")
+    scene.api.patch(path_of(NODES, misplaced), {"metadata": {"labels": {ZONE: "b"}}})
+    scene.api.patch(path_of(POOLS, scene.pool), {"spec": {"template": {"metadata": {"annotations": None}}}})
+    scene.mend(misplaced, "unpublished")
+
+    scene.world.told("train", "UnfitNodeTimeout", f"{ZONE}=b instead of a")
+    (node,) = scene.runs("train")
+    scene.world.mirror.until(lambda: scene.nodes() == [node], "the misplaced node to be gone")
+    assert scene.type_status(cheap)["registrationFailures"] == 1
+
+
+def test_a_tainted_node_that_must_not_be_disrupted_stays_and_backs_its_type_off(scene: Scene) -> None:
+    scene.open_pool(faults={"unpublished": "*"})
+    cheap = scene.machine("cheap", scene.group("gpu", 4))
+    scene.machine("dear", scene.group("gpu", 4), price=9)
+    scene.pod("train", scene.wants("gpu"))
+    kept = held_node(scene, "train")
+    taints = [{"key": "example.com/broken", "effect": "NoSchedule"}]
+    protected = {"annotations": {"karpenter.sh/do-not-disrupt": "true"}}
+    scene.api.patch(path_of(NODES, kept), {"metadata": protected, "spec": {"taints": taints}})
+    scene.api.patch(path_of(POOLS, scene.pool), {"spec": {"template": {"metadata": {"annotations": None}}}})
+    scene.mend(kept, "unpublished")
+
+    (node,) = scene.runs("train")
+    assert scene.type_status(cheap)["registrationFailures"] == 1
+    assert scene.nodes() == sorted((kept, node))
 
 
 def test_a_pod_waits_for_devices_that_are_about_to_be_free_instead_of_a_new_node(scene: Scene) -> None:

@@ -3,18 +3,21 @@
 import pytest
 from msgspec.structs import replace
 
-from dra_builders.groups import pod_group
-from dra_cases.fleet import NOW, Fleet
+from dra_builders.groups import pod_group, topology
+from dra_cases.fleet import DRIVER, NOW, Fleet
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster.failed_nodes import note_refused_binding
-from dra_scheduling.cycle.nodes.disrupt import Disruptor
+from dra_scheduling.cycle.events import DisruptionWrites
+from dra_scheduling.cycle.nodes.disrupt import MOST_NODES, Disruptor
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.timers import NO_DEADLINES
 from dra_scheduling.disruption import DisruptionView, WhatIfOptions, next_decision
 from dra_scheduling.inventory.nominations import NOMINATED_PODS
+from dra_scheduling.inventory.replacements import UNFIT
+from dra_scheduling.model.crds.instancetypes import InstanceTypeStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodCondition
-from dra_scheduling.nodeclaims.unfit_mark import UNFIT
+from dra_scheduling.nodeclaims.unfit_mark import unfit_mark
 
 ONE_AT_A_TIME = {"budgets": [{"nodes": "1"}]}
 FAILED_AT = seconds_of(NOW) - 7200
@@ -94,12 +97,18 @@ def new_node(after: str, age: float, *taints: dict) -> Fleet:
 
 
 BROKEN = {"key": "example.com/broken", "effect": "NoSchedule"}
+ZONE, TYPE, RACK = "topology.kubernetes.io/zone", "node.kubernetes.io/instance-type", "example.com/rack"
 
 
-def marks(fleet: Fleet, *, removes_nodes: bool = True) -> dict[str, str | None]:
+def relabel(fleet: Fleet, name: str, labels: dict[str, str]) -> None:
+    node = fleet.cluster.nodes[name].node
+    fleet.cluster.apply(replace(node, metadata=replace(node.metadata, labels={**node.metadata.labels, **labels})))
+
+
+def marks(fleet: Fleet, *, removes_nodes: bool = True, after: float = 0) -> dict[str, str | None]:
     """Write the marks that are due; return by node who is at fault."""
     disruptor = Disruptor(fleet.cluster, 10.0, deadlines=NO_DEADLINES, reporter=SILENT, removes_nodes=removes_nodes)
-    steps = disruptor.steps(seconds_of(NOW), is_quiet=False)
+    steps = disruptor.steps(seconds_of(NOW) + after, is_quiet=False)
     for step in steps:
         notes = {**step.claim.metadata.annotations, UNFIT: step.mark.text if step.mark else ""}
         fleet.cluster.apply(replace(step.claim, metadata=replace(step.claim.metadata, annotations=notes)))
@@ -120,13 +129,12 @@ def test_a_tainted_new_node_is_marked_once_and_left_to_the_role_that_counts_fail
 
 
 def test_a_node_in_another_zone_than_promised_is_marked_only_for_a_pod_that_minds() -> None:
-    fleet, zone = new_node("1m", 10), "topology.kubernetes.io/zone"
-    node = fleet.cluster.nodes["a"].node
-    fleet.cluster.apply(replace(node, metadata=replace(node.metadata, labels={**node.metadata.labels, zone: "zone-b"})))
+    fleet = new_node("1m", 10)
+    relabel(fleet, "a", {ZONE: "zone-b"})
     assert marks(fleet) == {}
 
     fleet.cluster.remove(Pod, ObjectKey("default", "one"))
-    fleet.pod("one", gpus=1, spec={"nodeSelector": {zone: "zone-a"}})
+    fleet.pod("one", gpus=1, spec={"nodeSelector": {ZONE: "zone-a"}})
     assert marks(fleet) == {"a": "node"}
 
 
@@ -138,19 +146,123 @@ def test_a_pod_that_the_promised_node_would_refuse_too_marks_nothing() -> None:
     assert marks(fleet) == {}
 
 
-@pytest.mark.parametrize("change", ["used", "cordoned", "protected"])
-def test_the_mark_goes_once_the_node_is_used_or_somebody_wants_it_kept(change: str) -> None:
+@pytest.mark.parametrize("change", ["used", "cordoned"])
+def test_the_mark_goes_once_the_node_is_used_or_cordoned(change: str) -> None:
     fleet = new_node("1m", 10, BROKEN)
     assert marks(fleet) == {"a": "node"}
 
     if change == "used":
         fleet.pod("other", "a")
-    elif change == "cordoned":
-        cordon(fleet, "a")
     else:
-        fleet.mark("a", do_not_disrupt="true")
+        cordon(fleet, "a")
 
     assert marks(fleet) == {"a": None}
+
+
+@pytest.mark.parametrize("is_counted", [True, False])
+def test_a_protected_node_is_marked_as_kept_until_its_failure_is_counted_or_cannot_be(*, is_counted: bool) -> None:
+    fleet = new_node("1m", 0, BROKEN)
+    fleet.mark("a", do_not_disrupt="true")
+    assert marks(fleet) == marks(fleet, after=900) == {"a": "node"}
+    assert unfit_mark(fleet.claim_of("a")).is_kept
+
+    if is_counted:
+        status = InstanceTypeStatus(registration_failures=1, registration_retry_after=time_of(seconds_of(NOW) + 1200))
+        fleet.cluster.apply(replace(fleet.cluster.inventory.instance_types["gpu-1"], status=status))
+
+    assert marks(fleet, after=901 if is_counted else 1500) == {"a": None}
+    assert marks(fleet, after=1501) == {}
+
+
+def test_a_mark_is_renewed_and_keeps_its_beginning() -> None:
+    fleet = new_node("1m", 10, BROKEN)
+    marks(fleet)
+
+    assert (marks(fleet, after=119), marks(fleet, after=120)) == ({}, {"a": "node"})
+    assert unfit_mark(fleet.claim_of("a")).since == NOW
+
+
+def test_many_empty_nodes_are_compared_a_few_in_each_second() -> None:
+    fleet, now = Fleet(), seconds_of(NOW)
+    for number in range(MOST_NODES + 2):
+        fleet.node(f"n{number}", taints=[BROKEN], notes={NOMINATED_PODS: f'["default/p{number}/uid-p{number}"]'})
+        fleet.pod(f"p{number}")
+    disruptor = Disruptor(fleet.cluster, 10.0, deadlines=NO_DEADLINES, reporter=SILENT, removes_nodes=False)
+
+    first = {step.claim.name for step in disruptor.steps(now, is_quiet=True)}
+    disruptor.observe_event(DisruptionWrites(frozenset()), now)
+    second = {step.claim.name for step in disruptor.steps(now + 1, is_quiet=True)}
+
+    assert (len(first), second) == (MOST_NODES, fleet.cluster.inventory.claims.keys() - first)
+
+
+def test_a_node_that_is_closed_for_its_removal_is_not_unfit() -> None:
+    fleet = new_node("1m", 10, {"key": "karpenter.sh/disrupted", "effect": "NoSchedule"})
+
+    assert marks(fleet, removes_nodes=False) == {}
+
+
+@pytest.mark.parametrize(("selector", "found"), [({"pool": "a"}, {"a": "devices"}), ({"driver": DRIVER}, {})])
+def test_a_later_taint_rule_marks_a_node_unless_the_next_would_get_it_too(selector: dict, found: dict) -> None:
+    fleet = new_node("1m", 10)
+    disruptor = Disruptor(fleet.cluster, 10.0, deadlines=NO_DEADLINES, reporter=SILENT, removes_nodes=False)
+    assert disruptor.steps(seconds_of(NOW), is_quiet=True) == ()
+
+    rule = {"apiVersion": "resource.k8s.io/v1", "kind": "DeviceTaintRule", "metadata": {"name": "rule"}}
+    fleet.show(rule | {"spec": {"deviceSelector": selector, "taint": BROKEN}})
+
+    steps = disruptor.steps(seconds_of(NOW) + 10, is_quiet=True)
+    assert {step.claim.status.node_name: step.mark.fault for step in steps} == found
+
+
+@pytest.mark.parametrize(
+    ("key", "labels", "found"),
+    [
+        ("kubernetes.io/hostname", {TYPE: "called-otherwise"}, {}),
+        ("kubernetes.io/hostname", {ZONE: "zone-b"}, {}),
+        (ZONE, {TYPE: "called-otherwise"}, {}),
+        (ZONE, {ZONE: "zone-b"}, {"a": "node"}),
+    ],
+)
+def test_another_label_matters_to_affinity_only_if_a_term_names_it(key: str, labels: dict, found: dict) -> None:
+    fleet = Fleet()
+    fleet.node("a", notes={NOMINATED_PODS: '["default/one/uid-one"]'})
+    term = {"topologyKey": key, "labelSelector": {"matchLabels": {"app": "x"}}}
+    apart = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    fleet.pod("one", gpus=1, spec={"affinity": apart})
+    relabel(fleet, "a", labels)
+
+    assert marks(fleet) == found
+
+
+@pytest.mark.parametrize(
+    ("level", "labels", "found"),
+    [
+        ({"required": RACK}, {RACK: "r1"}, {}),
+        ({"required": RACK}, {RACK: "r2"}, {"b": "node"}),
+        ({"required": RACK}, {}, {"b": "node"}),
+        ({"required": RACK}, {RACK: "r1", ZONE: "zone-b"}, {"b": "node"}),
+        ({"required": ZONE}, {RACK: "r2"}, {}),
+        ({"required": ZONE}, {}, {"b": "node"}),
+        ({"preferred": RACK}, {RACK: "r2"}, {}),
+    ],
+)
+@pytest.mark.parametrize("is_subgroup", [False, True])
+def test_a_node_outside_the_domain_that_its_gang_requires_is_marked(
+    level: dict, labels: dict, found: dict, *, is_subgroup: bool
+) -> None:
+    fleet, group = Fleet(), {"min": 2, **level}
+    whole = {"subgroups": {"workers": group}} if is_subgroup else group
+    fleet.show(topology("default", {"levels": [ZONE, RACK]}), pod_group("g", whole))
+    in_rack = {"requirements": [{"key": RACK, "operator": "In", "values": ["r1"]}]}
+    subgroup = {"kai.scheduler/subgroup-name": "workers"} if is_subgroup else {}
+    for name, member in (("a", "one"), ("b", "two")):
+        fleet.node(name, claim=in_rack, notes={NOMINATED_PODS: f'["default/{member}/uid-{member}"]'})
+        fleet.pod(member, gpus=1, notes={"pod-group-name": "g"}, labels=subgroup)
+    relabel(fleet, "a", {RACK: "r1"})
+    relabel(fleet, "b", labels)
+
+    assert marks(fleet) == found
 
 
 def test_a_gang_keeps_all_its_nodes_while_one_refuses_its_member() -> None:

@@ -9,6 +9,7 @@ from dra_builders.values import GPU_DRIVER, NIC_DRIVER, devices, node, pool, qua
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.instancetypes import Expanded, expand
 from dra_scheduling.inventory.nominations import REQUESTED_DRIVERS
+from dra_scheduling.inventory.replacements import UNFIT
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.instancetypes import Failure, InstanceDevices, InstanceType
@@ -38,7 +39,7 @@ from dra_scheduling.nodeclaims import (
 )
 from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, UNREGISTERED_TAINT
 from dra_scheduling.nodeclaims.current_wait import overdue_wait
-from dra_scheduling.nodeclaims.unfit_mark import UNFIT, UnfitMark
+from dra_scheduling.nodeclaims.unfit_mark import UnfitMark
 from dra_scheduling.waits import WaitKind
 from dra_scheduling.wire import read_as
 
@@ -664,8 +665,10 @@ def with_plugin(amount: str) -> Node:
     return replace(offering("example.com/gpu", amount), metadata=machine(labels=OPEN).metadata)
 
 
-def marked(of: NodeClaim, fault: str, since: str = NOW) -> NodeClaim:
-    mark = UnfitMark(since=since, pod_uid="uid-p", message="it does not", fault=fault)
+def marked(
+    of: NodeClaim, fault: str, since: str = NOW, seen: str = "2026-01-01T00:15:00Z", *, is_kept: bool = False
+) -> NodeClaim:
+    mark = UnfitMark(since=since, pod_uid="uid-p", message="it does not", fault=fault, seen=seen, is_kept=is_kept)
     return replace(of, metadata=replace(of.metadata, annotations={**of.metadata.annotations, UNFIT: mark.text}))
 
 
@@ -701,6 +704,21 @@ def test_a_node_that_refuses_its_pod_for_another_reason_backs_its_type_off_for_a
 
     assert next_step(replace(at, instance_type=TYPE)).failure is Failure.REGISTRATION
     assert told(next_step(at)) == ["UnfitNodeTimeout"]
+
+
+def test_a_mark_that_no_scheduler_renews_costs_neither_the_node_nor_its_type() -> None:
+    of = marked(registered(condition("Initialized"), drivers=""), "node", seen="2026-01-01T00:14:00Z")
+    at = replace(situation(of, machine(labels=OPEN), now="2026-01-01T00:16:00Z"), is_needed=lambda: True)
+
+    assert next_step(at) == next_step(replace(at, instance_type=TYPE)) == Wait()
+
+
+def test_an_unfit_node_that_is_kept_is_only_counted() -> None:
+    of = marked(registered(condition("Initialized"), drivers=""), "node", is_kept=True)
+    at = replace(situation(of, machine(labels=OPEN), now="2026-01-01T00:16:00Z"), is_needed=lambda: True)
+
+    assert next_step(replace(at, instance_type=TYPE)).failure is Failure.REGISTRATION
+    assert next_step(at) == Wait()
 
 
 def test_a_node_that_refuses_its_pod_survives_a_reboot_however_short_the_gate() -> None:

@@ -24,7 +24,7 @@ from dra_scheduling.disruption import DisruptionView, Ineligible, MarkUnfit, Sta
 from dra_scheduling.disruption.execution import GIVEN_UP
 from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.disruption.replacement_pods import SuccessorsState
-from dra_scheduling.disruption.unfit_nodes import changed_marks
+from dra_scheduling.disruption.unfit_nodes import changed_marks, concerned_claims
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import REPLACEMENT, Hold
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -34,7 +34,7 @@ from dra_scheduling.provisioning.pending_changes import VanishedPool
 CARRY_SECONDS = 1.0
 """The interval at which decisions that are under way are continued."""
 MOST_NODES = 25
-"""The number of single nodes that one search checks."""
+"""The number of single nodes that one search checks, and of new nodes that one turn compares with their promise."""
 MOST_SECONDS = 1.0
 LEAST_REST = 10.0
 """The pause after a search without a decision is at least so many times as long as that search."""
@@ -56,6 +56,7 @@ class DisruptState(Value, frozen=True, kw_only=True):
     successors: SuccessorsState = SuccessorsState()
     doubted: dict[str, float] = msgspec.field(default_factory=dict)
     turn: int = 0
+    compared: str = ""
     assumed: tuple[str, ...] = ()
     is_writing: bool = False
 
@@ -111,6 +112,7 @@ class Disruptor(LoopPart):
         self._successors = disruption.Successors(known.successors)
         self._unconfirmed = dict(known.doubted)
         self._first_node = known.turn
+        self._last_compared = known.compared
         self._assumed = known.assumed
         self._is_writing = known.is_writing
         self._searched_at: float | None = None
@@ -129,6 +131,7 @@ class Disruptor(LoopPart):
             successors=self._successors.state,
             doubted=dict(self._unconfirmed),
             turn=self._first_node,
+            compared=self._last_compared,
             assumed=self._assumed,
             is_writing=self._is_writing,
         )
@@ -208,7 +211,7 @@ class Disruptor(LoopPart):
             return ()
         self._carries_at = now + (CARRY_SECONDS if is_carrying else self._interval)
         view = DisruptionView(self._cluster, awaited, self._cache, time_of(now // 1), self._gate_seconds)
-        marks = tuple(MarkUnfit(claim=claim, mark=mark) for claim, mark in changed_marks(view, time_of(now // 1)))
+        marks = self._marks(view, now)
         if not self._removes_nodes:
             return marks
         self._successors.look(view, now)
@@ -220,6 +223,15 @@ class Disruptor(LoopPart):
             self._decides_at = now + CARRY_SECONDS
             return confirmed
         return self._decided(view, now) if is_deciding else confirmed
+
+    def _marks(self, view: DisruptionView, now: float) -> tuple[Step, ...]:
+        """Compare the next few new nodes: all nodes of a large gang may stand empty while it waits for the last."""
+        left = [claim for name, claim in concerned_claims(view).items() if name > self._last_compared]
+        self._last_compared = left[MOST_NODES - 1].name if len(left) > MOST_NODES else ""
+        if self._last_compared:
+            self._carries_at = now + CARRY_SECONDS
+        changed = changed_marks(view, left[:MOST_NODES], time_of(now // 1))
+        return tuple(MarkUnfit(claim=claim, mark=mark) for claim, mark in changed)
 
     def _confirmed(self, steps: tuple[Step, ...], now: float) -> tuple[Step, ...]:
         """Leave out what takes a decision back until the next check has confirmed it.
