@@ -8,6 +8,11 @@ from pathlib import Path
 import pytest
 
 from dra_controlplane.build import is_at_least
+from dra_controlplane.client import ApiClient
+from dra_controlplane.server import ControlPlane
+from dra_controlplane.waiting import wait_until
+from dra_demo.__main__ import PROFILE
+from dra_demo.rights import may
 from dra_demo.show import what_went_wrong
 from dra_prometheus.server import find_prometheus
 
@@ -40,6 +45,23 @@ def test_everything_that_the_demo_shows_is_true() -> None:
     assert ("✓ forgotten-notebook was evicted with the reason Idle" in done.stdout) == bool(find_prometheus())
     assert f"✓ dra doctor finds no error{' and no warning' * is_at_least('1.36')}" in done.stdout
     assert not folder_in(done.stdout).exists()
+
+
+def test_the_role_edit_gives_a_team_its_rights() -> None:
+    binding = {
+        "apiVersion": "rbac.authorization.k8s.io/v1",
+        "kind": "ClusterRoleBinding",
+        "metadata": {"name": "team"},
+        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "edit"},
+        "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": "team"}],
+    }
+    with ControlPlane(profile=PROFILE) as plane:
+        plane.client().create(binding)
+        member = ApiClient.from_kubeconfig(plane.kubeconfig_for_user("member", "team"))
+
+        wait_until(lambda: may(member, "create", "pods"), "the role edit to get its rules")
+
+        assert not may(member, "list", "nodes")
 
 
 def test_an_interrupted_demo_leaves_nothing_behind() -> None:

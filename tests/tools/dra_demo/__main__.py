@@ -17,6 +17,7 @@ import subprocess
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack, suppress
+from dataclasses import replace
 from pathlib import Path
 from types import FrameType
 
@@ -49,6 +50,10 @@ from dra_demo.program import COMMAND, DRA, Ending, Operator, ProgramError, run_d
 from dra_demo.show import Screen
 from dra_operator.roles.kwok.behaviour import RUNS_FOR
 
+PROFILE = replace(
+    WITH_POD_COLLECTOR, controllers=f"{WITH_POD_COLLECTOR.controllers},clusterrole-aggregation-controller"
+)
+"""Without that controller, the ClusterRoles `view`, `edit` and `admin` have no rules."""
 INTERRUPTED = 130
 # Nodes that are empty go sooner than people would have it in a cluster.
 SETTINGS = {"DRA_DISRUPTION_INTERVAL_SECONDS": "1"}
@@ -119,7 +124,7 @@ def _run_as_asked(screen: Screen, asked: set[str]) -> int:
 
 
 def _started_plane(stack: ExitStack, screen: Screen, *, keeps: bool) -> ControlPlane:
-    plane = ControlPlane(ending=PlaneEnding.BY_HAND if keeps else PlaneEnding.WITH_OWNER, profile=WITH_POD_COLLECTOR)
+    plane = ControlPlane(ending=PlaneEnding.BY_HAND if keeps else PlaneEnding.WITH_OWNER, profile=PROFILE)
     stack.callback(plane.stop)
     with screen.working("starting etcd, kube-apiserver and kube-controller-manager"):
         plane.start()
