@@ -86,10 +86,12 @@ from dra_scheduling.jobs.remedies import (
 )
 from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.bind_faults import KEEP_FAILING
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
+from dra_scheduling.model.events import BIND_FAILED
 from dra_scheduling.model.node_faults import mark_text
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.provisioning.gangs.waiting import awaits_node_for_victims
 from dra_scheduling.queues.queue_tree import NO_QUEUE
@@ -115,6 +117,7 @@ NO_REMEDY = "no single change that was tried lets it start"
 NODE_ON_OFFER = "; a NodePool offers a node that would take the pod"
 RIVALS = "other waiting jobs may come first"
 NEXT_ATTEMPT = "at the scheduler's next attempt"
+ONCE_BOUND = "once a bind succeeds"
 WAIT = "wait: "
 JUST_WAIT = f"{WAIT}it is expected to start without any change"
 NOT_ALL_TRIED = "none was found, but the job is too large to try every change"
@@ -334,7 +337,7 @@ def _with_supply(summary: WaitSummary, trial: JobTrial, found: Explanation, now:
         found.supply is None
         or is_karpenters
         or not cluster.inventory.pools
-        or summary.start in {ONCE_FREE, NEXT_ATTEMPT}
+        or summary.start in {ONCE_FREE, NEXT_ATTEMPT, ONCE_BOUND}
     ):
         return summary
     job = cluster.jobs.job_of(found.pod)
@@ -494,6 +497,10 @@ def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> 
         start = "once those pods are bound elsewhere or refused, or have made no progress for DRA_YIELD_SECONDS"
         return WaitSummary(subject="", cause=f"it fits on {nodes} now, but {yield_text(scheduler)}", start=start)
     written = written_reason([found.pod])
+    if failure := _bind_failure(trial.cluster, found.pod, written):
+        step = "if that goes on, mend its cause; the pod's Events BindFailed list the attempts"
+        cause = f"it fits on {nodes} now, but {failure}"
+        return WaitSummary(subject="", cause=cause, start=ONCE_BOUND, first_step=step)
     # Among refused pods, reservations may be due that no HoldSet shows yet. The forecast makes them.
     is_later = written and found.line and seconds_of(found.line.expected_start or "") > trial.cluster.clock.now + 1
     if is_later or (not trial.starts() and not trial.is_spent):
@@ -501,6 +508,16 @@ def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> 
         return WaitSummary(subject="", cause=cause, start=_start(found.line))
     last = f"the scheduler last wrote: {written.message}" if written and written.message else UNDECIDED
     return WaitSummary(subject="", cause=f"it fits on {nodes} now; {last}", start=NEXT_ATTEMPT)
+
+
+def _bind_failure(cluster: Cluster, pod: Pod, written: PodCondition | None) -> str:
+    """Return in words how the pod's binds have failed. A trial does not know which nodes that has closed to it."""
+    reason = cluster.placements.bind_failure(pod)
+    if written and KEEP_FAILING in written.message:
+        return f"{KEEP_FAILING}, the last with: {reason}" if reason else f"the scheduler last wrote: {written.message}"
+    # A plain pod has no BindRequest.
+    reason = reason or (written.message if written and written.reason == BIND_FAILED else "")
+    return reason and f"its last bind failed: {reason}"
 
 
 def _in_cooldown(trial: JobTrial, cooling: Sequence[Hold]) -> WaitSummary:

@@ -12,6 +12,8 @@ DEVICE_TIMEOUT = "device binding timeout"
 VOLUME_TIMEOUT = "binding volumes: timed out"
 PROVISIONING_FAILED = "provisioning failed for PVC"
 NOBODY_EVICTED = "nobody is evicted, since the pod could not be bound afterwards"
+KEEP_FAILING = "its binds keep failing"
+"""What the message of a pod says while its failed nodes are closed to it."""
 
 
 class BindFault(StrEnum):
