@@ -73,6 +73,8 @@ def _decision_of(request: BindRequest) -> str:
 def _failed_bind(cluster: Cluster, pod: Pod, node: str, fault: BindFault, time: float) -> FailedBind:
     state, job = cluster.nodes.get(node), cluster.jobs.job_of(pod)
     is_stranded = fault is BindFault.BINDING and cluster.jobs.runs_below_minimum(job)
+    names = cluster.inventory.claims_of_node(state.node) if state else ()
+    nominees = (nominee for name in names for nominee in cluster.nominated_pods(cluster.inventory.claims[name]))
     return FailedBind(
         pod=pod.key,
         uid=pod.metadata.uid,
@@ -84,6 +86,7 @@ def _failed_bind(cluster: Cluster, pod: Pod, node: str, fault: BindFault, time: 
         last=time,
         patience=STRANDED_PATIENCE_SECONDS if is_stranded else PATIENCE_SECONDS,
         is_of_pool=state is not None and NODE_POOL_LABEL in state.node.metadata.labels,
+        is_new=any(not nominee.spec.node_name for nominee in nominees),
     )
 
 

@@ -57,8 +57,12 @@ class FailedBind(Value, frozen=True, kw_only=True):
     is_dry_run: bool = False
     is_of_pool: bool = False
     """Whether the node is a NodePool's."""
+    is_new: bool = False
+    """Whether the node was launched for a pod that still waited."""
+    is_over: bool = False
+    """Whether the pod has been bound since."""
     is_gone: bool = False
-    """Whether the node is. The next one of its name has a fresh start, but the job's pause remains."""
+    """Whether the node is gone. The next one of its name has a fresh start, but the job's pause remains."""
     closed_until: float = 0.0
     buys_from: float = 0.0
 
@@ -111,11 +115,21 @@ class FailedBinds(ClockReader):
             kept = [replace(one, closed_until=until, buys_from=buys_from) for one in kept]
         self._set(failed.job, kept)
 
-    def succeeded(self, job: str, uid: str, node: str) -> None:
-        """Forget the pod's failures on the node to which it is bound after all."""
+    def succeeded(self, job: str, uid: str, node: str) -> list[FailedBind]:
+        """Forget the pod's failures on the node to which it is bound after all; return those that were their node's.
+
+        These have closed their node, and the pod is bound where its job has never failed. If it has failed there too,
+        something has been mended, such as a webhook that failed all binds.
+        """
         known = self._by_job.get(job, ())
-        if len(kept := [one for one in known if (one.uid, one.node) != (uid, node)]) < len(known):
-            self._set(job, kept)
+        own = [failed for failed in known if failed.uid == uid and not failed.is_over]
+        if not own:
+            return []
+        kept = (failed for failed in known if (failed.uid, failed.node) != (uid, node))
+        self._set(job, [replace(failed, is_over=True) if failed.uid == uid else failed for failed in kept])
+        if any(failed.node == node and not failed.is_gone for failed in known):
+            return []
+        return [failed for failed in own if failed.closed_until and not failed.is_gone]
 
     def forget_node(self, name: str) -> None:
         """Give the next node of that name a fresh start."""

@@ -15,6 +15,8 @@ the cause is often the pod's own, so the node is refused only to a controller wh
 from collections.abc import Callable
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bind_faults import BindFault
@@ -49,6 +51,8 @@ class NodeDoubt(Value, frozen=True):
     node: str
     time: float
     of_devices: bool = False
+    proven: FailedBind | None = None
+    """A bind that kept failing there, of a pod that another node then took."""
 
 
 class NodeFailures:
@@ -97,8 +101,10 @@ class NodeFailures:
 
     def bound(self, pod: Pod) -> None:
         """Take note that the pod has its node."""
-        if self.binds:
-            self.binds.succeeded(self.job_of(pod), pod.metadata.uid, pod.spec.node_name)
+        if self.binds and pod.spec.node_name:
+            for failed in self.binds.succeeded(self.job_of(pod), pod.metadata.uid, pod.spec.node_name):
+                if failed.node in self.doubts:
+                    self.doubts[failed.node] = replace(self.doubts[failed.node], proven=failed)
         if (doubt := self.doubts.get(pod.spec.node_name)) is not None and _disproves(pod, doubt):
             del self.doubts[doubt.node]
 
@@ -149,10 +155,11 @@ class NodeFailures:
             return MAY_BE_REJECTED
         return MAY_FAIL_AGAIN if self.binds.gets_no_node(self.job_of(pod)) else ""
 
-    def given_up(self) -> set[str]:
-        """Return the nodes that are closed to a waiting pod which may get a new node in their place."""
+    def given_up(self) -> dict[str, FailedBind]:
+        """Return by node a bind that keeps failing there, if its pod has got another node or may get a new one."""
+        proven = {node: doubt.proven for node, doubt in self.doubts.items() if doubt.proven}
         closed = [one for one in self.binds if self.binds.is_closed(one) and self._is_waiting(one.pod, one.uid)]
-        return {one.node for one in closed if one.buys_from <= self.binds.now}
+        return proven | {one.node: one for one in closed if one.buys_from <= self.binds.now}
 
     def next_end(self) -> float | None:
         """Return when the next node opens to some pods, or a pod may get a new one."""
@@ -160,7 +167,7 @@ class NodeFailures:
 
     def _doubt(self, node: str, time: float, *, of_devices: bool) -> None:
         before = self.doubts.get(node, NodeDoubt(node, time))
-        self.doubts[node] = NodeDoubt(node, max(before.time, time), before.of_devices or of_devices)
+        self.doubts[node] = replace(before, time=max(before.time, time), of_devices=before.of_devices or of_devices)
 
     def _is_waiting(self, key: ObjectKey, uid: str) -> bool:
         pod = self._pod_named(key)

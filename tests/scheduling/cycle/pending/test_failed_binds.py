@@ -22,6 +22,7 @@ REFUSED = "could not create pods/binding default/p (403 Forbidden): no"
 NOT_READY = "device a/p/g0 of claim default/c could not be made ready: Failed"
 TIMEOUT = "device binding timeout: not ready 600 s after the allocation"
 NO_VOLUME = 'provisioning failed for PVC "data": its selected node was removed'
+GOES = "binds to it keep failing (the Binding is refused), and no pod runs on it"
 POD = {"gpus": 1}
 SUPPLY = {"pools": {"default": {}}, "types": {"t": {"has": {GPU_NAME: 1}}}}
 FABRIC = {"binds": True, "conditions": ["example.com/attached"], "failures": ["example.com/failed"]}
@@ -34,12 +35,13 @@ class BadNodes(RestartedWorld):
         super().__init__(world, SchedulerSettings(**settings), restart)
         self.bad, self.reason = set(bad.split()), reason
         self.tried, self.times, self.bought, self.evicted = [], [], [], []
-        self.disrupted = set()
+        self.disrupted = {}
 
     def run(self, seconds=0.0):
         found = super().run(seconds)
         for steps in (one.disruption for one in found if one.disruption):
-            self.disrupted |= {step.claim.name for step in steps if isinstance(step, MarkNodeClaim)}
+            marks = (step for step in steps if isinstance(step, MarkNodeClaim))
+            self.disrupted |= {mark.claim.name: mark.record.message for mark in marks}
             self.observe(DisruptionWrites(frozenset()))
         for order in (order for one in found for order in one.node_claims):
             self.bought.append(self.now - NOW)
@@ -257,7 +259,81 @@ def test_a_machine_that_fails_its_pod_is_replaced_unless_others_have_failed_too(
     world.play(120)
 
     assert set(world.tried) == world.bad
-    assert (bool(world.bought), world.disrupted) == (is_replaced, {"for-a1"} if is_replaced else set())
+    assert (bool(world.bought), world.disrupted) == (is_replaced, {"for-a1": GOES} if is_replaced else {})
+
+
+def with_empty_machines(names, after, *, pods=("p",), are_new=True, reason=REFUSED, restart="never"):
+    world = launched_for_p(*names.split())
+    if not are_new:
+        world["nodeclaims"] = {name: claim | {"pods": []} for name, claim in world["nodeclaims"].items()}
+    pools = {"default": {"spec": {"disruption": {"consolidateAfter": after, "budgets": [{"nodes": "100%"}]}}}}
+    gang = {"groups": {"g": {"min": 2}}} if pods[1:] else {}
+    pod = POD | {"by": "plugin"} | ({"group": "g"} if gang else {})
+    world |= SUPPLY | gang | {"pools": pools, "pods": dict.fromkeys(pods, pod)}
+    return BadNodes(world, names, reason, restart, disruption_seconds=10.0)
+
+
+def fail_until_closed(world):
+    while not any(failed.closed_until for failed in world.cluster.failures.binds):
+        world.play(tries=len(world.tried) + 1)
+
+
+def start_on_a_new_node(world):
+    """Add a sound node at once, before a failed one has been empty for long enough to go."""
+    assert not world.disrupted
+    world.put(*objects({"nodes": {"sound": {"has": {GPU_NAME: 2}}}}))
+    assert "sound" in world.play(15).values()
+    for _ in range(6):
+        world.run(10)
+
+
+@pytest.mark.parametrize("restart", ["never", "replayed"])
+@pytest.mark.parametrize("pods", [("p",), ("p", "q")], ids=["pod", "gang"])
+@pytest.mark.parametrize(
+    ("after", "are_new", "goes"),
+    [("1h", True, True), ("1h", False, True), ("Never", True, True), ("Never", False, False)],
+)
+def test_a_failing_machine_goes_once_its_pod_has_started_elsewhere(after, are_new, goes, pods, restart):
+    world = with_empty_machines("a1 a2", after, pods=pods, are_new=are_new, restart=restart)
+    fail_until_closed(world)
+    failed = {f"for-{bind.node}" for bind in world.cluster.failures.binds}
+
+    start_on_a_new_node(world)
+
+    assert world.disrupted == (dict.fromkeys(failed, GOES) if goes else {})
+
+
+def test_the_reason_says_what_has_failed():
+    world = with_empty_machines("a1 a2", "1h", reason=NO_VOLUME)
+    fail_until_closed(world)
+
+    start_on_a_new_node(world)
+
+    assert set(world.disrupted.values()) == {"binds to it keep failing (volumes are not bound), and no pod runs on it"}
+
+
+def test_no_machine_goes_for_a_short_trouble():
+    world = with_empty_machines("a1 a2", "1h")
+    world.play(tries=2)
+
+    start_on_a_new_node(world)
+
+    assert not world.disrupted
+
+
+@pytest.mark.parametrize("pods", [("p",), ("p", "q")], ids=["pod", "gang"])
+@pytest.mark.parametrize("names", ["a1 a2 a3", "a1 a2 a3 a4 a5"])
+def test_no_machine_goes_after_an_outage_of_all_binds(names, pods):
+    world = with_empty_machines(names, "1h", pods=pods)
+    fail_until_closed(world)
+    world.bad.clear()
+    assert world.play(300)["p"]
+
+    world.put(replace(pod := world.pod("p"), status=replace(pod.status, message="seen again")))
+    for _ in range(6):
+        world.run(10)
+
+    assert not world.disrupted
 
 
 def test_a_member_whose_gang_is_half_bound_gets_its_node_before_the_gang_is_stale():
