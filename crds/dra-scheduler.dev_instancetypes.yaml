@@ -747,7 +747,7 @@ spec:
                   description: Of the offerings that can be had, as a decimal.
                   type: string
                 deviceFailures:
-                  description: How often in a row a node of the type did not publish the devices that it was to have.
+                  description: How often in a row a node of the type did not provide usable devices.
                   type: integer
                   minimum: 0
                 retryAfter:
@@ -755,7 +755,7 @@ spec:
                   type: string
                   format: date-time
                 registrationFailures:
-                  description: How often in a row a machine of the type did not become a node.
+                  description: How often in a row a machine of the type did not become a usable node.
                   type: integer
                   minimum: 0
                 registrationRetryAfter:
@@ -814,6 +814,10 @@ spec:
                 launchFailureMessage:
                   description: Why the last launch failed, in the provider's words.
                   type: string
+                lastNodeFailure:
+                  description: When a device or registration failure was counted last. Pods from before then get NodeClaims of new names.
+                  type: string
+                  format: date-time
                 observed:
                   description: Set once a node has differed from the type in its room, its time slices or its DaemonSets.
                   type: object

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.refusals import Refusal, as_reason
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption.do_not_disrupt import is_protected
 from dra_scheduling.disruption.view import DisruptionView
@@ -118,8 +118,8 @@ def _refusal_mark(
     for pending, why in _refusals(view, host_of_node(state), planned, now).items():
         if why.reason != OUT_OF_BUDGET:
             of_devices = pending.pod_class.has_devices and (why.wake & OF_DEVICES or shortfall(claim, state.node))
-            uid = pending.pod.metadata.uid
-            return UnfitMark(since=since, pod_uid=uid, message=why.message, fault="devices" if of_devices else "node")
+            uid, cause = pending.pod.metadata.uid, as_reason(why).message
+            return UnfitMark(since=since, pod_uid=uid, message=cause, fault="devices" if of_devices else "node")
     for pending in planned:
         if message := misplacement(cluster, pending, labels, state.node):
             return UnfitMark(since=since, pod_uid=pending.pod.metadata.uid, message=message, fault="node")

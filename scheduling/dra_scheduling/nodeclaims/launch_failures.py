@@ -47,7 +47,7 @@ REASONS = {
 TEXTS = {
     Failure.LAUNCH: "was not launched: its type is not used",
     Failure.REGISTRATION: "did not become a usable node: its type is not used",
-    Failure.DEVICES: "came up without its devices: its type is not used for pods with devices",
+    Failure.DEVICES: "did not provide usable devices: its type is not used for pods with devices",
 }
 PROOFS = {Failure.LAUNCH: LAUNCHED, Failure.REGISTRATION: REGISTERED, Failure.DEVICES: INITIALIZED}
 """What a NodeClaim says whose machine has not failed."""
@@ -149,6 +149,7 @@ def failed(instance_type: InstanceType, claim: NodeClaim, failure: Failure, now:
         retry_after=retry_after,
         offerings=offerings,
         message=launch_answer(claim) if is_launch else "",
+        node_failed_at="" if is_launch else now,
         notices=(Notice(reason=REASONS[failure], message=message),),
     )
 

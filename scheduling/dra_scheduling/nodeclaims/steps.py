@@ -76,6 +76,8 @@ class ChangeType(msgspec.Struct, frozen=True, kw_only=True):
     """What the back-off is limited to; none means the whole type."""
     message: str = ""
     """Why a launch failed."""
+    node_failed_at: str = ""
+    """When the failure is counted, if it is that of a machine that was launched."""
     notices: tuple[Notice, ...] = ()
 
 

@@ -26,7 +26,7 @@ REASONS = {
 DEEDS = {
     Failure.LAUNCH: "launch",
     Failure.REGISTRATION: "become usable nodes",
-    Failure.DEVICES: "publish their devices",
+    Failure.DEVICES: "provide usable devices",
 }
 
 

@@ -2,6 +2,8 @@
 
 from datetime import UTC, datetime, timedelta
 
+import pytest
+
 from dra_builders import manifests
 from dra_cluster.faults import Match
 from dra_cluster.machines import POOLS
@@ -44,7 +46,7 @@ def test_a_driver_that_never_publishes_costs_one_node_for_each_rest_of_its_type(
     scene.pod("train", scene.wants("gpu"))
     until_rest(scene, kind, 1)
     scene.until_nothing_remains()
-    scene.world.pending("train", "no new node", "failed to publish their devices lately")
+    scene.world.pending("train", "no new node", "failed to provide usable devices lately")
     scene.machine("plain")
     scene.pod("other", limits={"cpu": 1})
     scene.runs("other")
@@ -79,12 +81,12 @@ def test_a_node_with_too_few_devices_for_its_pod_is_replaced(scene: Scene) -> No
     scene.spoil(name, fault="fewer-devices")
     scene.world.told("greedy", "DevicesMissingTimeout", "gpu-7")
     scene.until_nothing_remains()
-    scene.world.pending("greedy", "failed to publish their devices lately")
+    scene.world.pending("greedy", "failed to provide usable devices lately")
     end_rest(scene, kind)
-    name = scene.waits("greedy")
-    scene.mend(name, "unpublished")
+    successor = scene.waits("greedy")
+    scene.mend(successor, "unpublished")
 
-    assert scene.runs("greedy") == [name]
+    assert scene.runs("greedy") == [successor] != [name]
 
 
 def held_node(scene: Scene, pod: str) -> str:
@@ -109,6 +111,24 @@ def test_a_node_in_another_zone_than_its_pod_needs_is_replaced_by_one_of_another
     (node,) = scene.runs("train")
     scene.world.mirror.until(lambda: scene.nodes() == [node], "the misplaced node to be gone")
     assert scene.type_status(cheap)["registrationFailures"] == 1
+
+
+@pytest.mark.since("1.37", "DRADeviceTaintRules")
+def test_the_next_machine_does_not_inherit_the_taint_rule_of_a_bad_one(scene: Scene) -> None:
+    scene.open_pool(faults={"unpublished": "*"})
+    cheap = scene.machine("cheap", scene.group("gpu", 4))
+    scene.pod("train", scene.wants("gpu"))
+    bad, rule = held_node(scene, "train"), scene.world.named("rule")
+    spec = {"deviceSelector": {"pool": bad}, "taint": {"key": "example.com/broken", "effect": "NoSchedule"}}
+    kind = {"apiVersion": "resource.k8s.io/v1", "kind": "DeviceTaintRule"}
+    scene.world.create({**kind, "metadata": {"name": rule}, "spec": spec})
+    scene.api.patch(path_of(POOLS, scene.pool), {"spec": {"template": {"metadata": {"annotations": None}}}})
+    scene.mend(bad, "unpublished")
+
+    scene.world.told("train", "DevicesMissingTimeout", f"example.com/broken:NoSchedule of DeviceTaintRule {rule}")
+    scene.until_nothing_remains()
+    end_rest(scene, cheap)
+    assert scene.runs("train") != [bad]
 
 
 def test_a_tainted_node_that_must_not_be_disrupted_stays_and_backs_its_type_off(scene: Scene) -> None:

@@ -74,7 +74,7 @@ def test_a_pod_gets_a_second_machine_if_the_first_never_offers_its_gpus_and_no_r
     machines.node(first, labels=OWN_TAINTS)
     machines.world.told("train", "ResourceTimeout", f'offers no "{PLUGIN}"')
     machines.until(first, "Drained", "True")
-    machines.world.pending("train", "failed to publish their devices lately")
+    machines.world.pending("train", "failed to provide usable devices lately")
     machines.world.remove(NODES, first)
     machines.gone(first)
     end_back_off(machines, "retryAfter")

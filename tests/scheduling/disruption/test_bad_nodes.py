@@ -213,6 +213,7 @@ def test_a_later_taint_rule_marks_a_node_unless_the_next_would_get_it_too(select
 
     steps = disruptor.steps(seconds_of(NOW) + 10, is_quiet=True)
     assert {step.claim.status.node_name: step.mark.fault for step in steps} == found
+    assert all("example.com/broken:NoSchedule of DeviceTaintRule rule" in step.mark.message for step in steps)
 
 
 @pytest.mark.parametrize(

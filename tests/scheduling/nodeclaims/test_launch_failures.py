@@ -40,6 +40,7 @@ def after(value: InstanceType, machine: str) -> InstanceType:
     claim, failure = read_as(NodeClaim, raw), Failure.REGISTRATION
     step = succeeded(value, claim, failure) if outcome == "works" else failed(value, claim, failure, now)
     assert step is not None
+    assert step.node_failed_at == ("" if outcome == "works" else now)
     status = InstanceTypeStatus(
         registration_failures=step.failures,
         registration_retry_after=step.retry_after,

@@ -199,7 +199,7 @@
   nodes: {n1: {cpu: 4, labels: {pool: default, type: plain, karpenter.sh/initialized: "true"}}}
   pods: {going: {runs: n1, cpu: 4, deleting: true}, p: {cpu: 3}}
   makes: [{pods: [p]}]
-- name: a type that failed to publish is not made for pods with devices
+- name: a type that failed to provide usable devices is not made for pods with devices
   types:
     bad: {devices: {a: 1}, price: 1, status: {deviceFailures: 2, retryAfter: "2030-01-01T02:00:00Z"}, needs: {type: Bad}}
     good: {devices: {a: 1}, price: 9}
@@ -208,7 +208,7 @@
 - name: where all types failed the pod waits and no NodeClaim is made
   types: {bad: {devices: {a: 1}, status: {retryAfter: "2030-01-01T02:00:00Z"}}}
   pods: {p: {wants: [r]}}
-  refuses: {p: failed to publish their devices lately}
+  refuses: {p: failed to provide usable devices lately}
 - name: a type of which a NodeClaim has just failed is not made again, though its status does not say so yet
   types: {bad: {devices: {a: 1}}, good: {devices: {a: 1}, price: 9}}
   nodeclaims: {old: {is: {type: bad}, pods: [p], conditions: {Launched: true, Initialized: false}}}
@@ -233,7 +233,7 @@
   types: {bad: {devices: {a: 1}, status: {retryAfter: "2030-01-01T02:00:00Z"}}}
   pods: {p: {wants: [r]}, q: {priority: 5}}
   makes: [{pods: [q], types: [bad]}]
-  refuses: {p: failed to publish}
+  refuses: {p: failed to provide usable devices}
 - name: a ready node that stands empty is not made a second time
   types: {gpu: {devices: {a: 1}}}
   pods: {p: {wants: [r]}}

@@ -17,7 +17,7 @@
       status: {retryAfter: "2030-01-01T03:00:00Z", registrationRetryAfter: "2030-01-01T02:00:00Z"}
   pods: {p: {wants: [r]}, q: {}}
   refuses:
-    p: ["failed to become usable nodes or to publish their devices lately, next try at 2030-01-01T03:00:00Z"]
+    p: ["failed to become usable nodes or to provide usable devices lately, next try at 2030-01-01T03:00:00Z"]
     q: ["failed to become usable nodes lately, next try at 2030-01-01T02:00:00Z"]
 - name: a type that has had its rest is made again
   types: {bad: {status: {registrationFailures: 1, registrationRetryAfter: "2030-01-01T00:10:00Z"}}}
@@ -55,7 +55,7 @@
 - name: a type that rests for devices alone is named to pods with devices
   types: {plain: {}, gpu: {devices: {a: 1}, status: {retryAfter: "2030-01-01T02:00:00Z"}}}
   pods: {p: {wants: [r]}}
-  refuses: {p: ["gpu would serve it and has failed to publish their devices lately, next try at 2030-01-01T02:00:00Z"]}
+  refuses: {p: ["gpu would serve it and has failed to provide usable devices lately, next try at 2030-01-01T02:00:00Z"]}
 - name: a machine that nobody launched in time counts towards limits until it is known to be none
   pools: {default: {limits: {nodes: 1}}}
   types: {t: {}}

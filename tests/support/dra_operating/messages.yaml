@@ -418,7 +418,7 @@ events:
     InvalidSelector: A selector of the DeviceClass does not compile.
     PoolInvalid: The pool of the ResourceSlice contradicts itself, so none of its devices is used. Correct or upgrade the driver.
     InvalidMaintenance: The Node's annotations for a [maintenance](placement.md#maintenance) cannot be read.
-    LaunchFailure, RegistrationFailure, DeviceFailure: A node of the InstanceType was not launched, did not register, or came up without its devices. The type is not used until the time in the message.
+    LaunchFailure, RegistrationFailure, DeviceFailure: A node of the InstanceType was not launched, did not become usable, or did not provide usable devices. The NodeClaim's Events have the cause. The type is not used until the time in the message.
 
 # By kind and type, the reasons and their meaning.
 conditions:

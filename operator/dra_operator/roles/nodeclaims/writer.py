@@ -127,6 +127,8 @@ class StepWriter:
         status = {count: step.failures, until: step.retry_after or None, where: offerings or None}
         if step.failure is Failure.LAUNCH:
             status["launchFailureMessage"] = step.message or None
+        if step.node_failed_at:
+            status["lastNodeFailure"] = step.node_failed_at
         await patch_as_seen(self._api, value, {"status": status}, "status")
 
     async def show_observed(self, value: InstanceType, room: ObservedRoom) -> None:

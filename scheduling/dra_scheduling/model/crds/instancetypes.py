@@ -104,7 +104,7 @@ class InstanceTypeSpec(Value, frozen=True):
 
 
 class Failure(Enum):
-    """What machines may fail at: to become a node, to have their devices published there, or to be launched at all."""
+    """What machines may fail at: to become a usable node, to provide usable devices there, or to be launched at all."""
 
     REGISTRATION = auto()
     DEVICES = auto()
@@ -164,11 +164,11 @@ class InstanceTypeStatus(Value, frozen=True):
     devices: str = ""
     cheapest_price: str = ""
     device_failures: int = 0
-    """How often in a row a node of the type did not publish the devices that it was to have."""
+    """How often in a row a node of the type did not provide usable devices."""
     retry_after: str = ""
     """Until when no node of the type is made for pods with devices (RFC 3339, UTC)."""
     registration_failures: int = 0
-    """How often in a row a machine of the type did not become a node."""
+    """How often in a row a machine of the type did not become a usable node."""
     registration_retry_after: str = ""
     """Until when no node of the type is made at all (RFC 3339, UTC)."""
     device_failed_offerings: tuple[FailedOffering, ...] = ()
@@ -182,6 +182,8 @@ class InstanceTypeStatus(Value, frozen=True):
     launch_failed_offerings: tuple[FailedOffering, ...] = ()
     launch_failure_message: str = ""
     """Why the last launch failed, in the provider's words."""
+    last_node_failure: str = ""
+    """When a device or registration failure was counted last (RFC 3339, UTC). It outlasts the back-off."""
     observed: ObservedRoom = ObservedRoom()
 
     def failed_offerings(self, failure: Failure) -> tuple[FailedOffering, ...]:

@@ -7,6 +7,7 @@ from math import inf
 from msgspec.structs import replace
 
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.reservation import MAY_PASS
 from dra_scheduling.inventory import PoolTemplate
@@ -49,6 +50,8 @@ class NewHosts:
         self._limits = limits
         self._reserved = ReservedCapacity(cluster)
         self.reserved_limits = ReservedLimits(cluster, limits)
+        self._node_failures: dict[str, str] = {}
+        """By NodePool, when a machine of one of its types has failed last."""
 
     def left(self, template: PoolTemplate, pods: Iterable[Pod] = ()) -> LeftOffers:
         """Return what a new node of the pool may be for the pods, besides what is planned or on its way."""
@@ -164,7 +167,26 @@ class NewHosts:
         return unsuited(host, asked, variant, self._hosts.context) or nothing
 
     def _free_name(self, template: PoolTemplate, pod: Pod) -> str:
-        number = 0
-        while (name := claim_name(template.name, pod, number)) in self._cluster.inventory.claims:
+        number, failures = 0, self._failures_since(template, pod)
+        while (name := claim_name(template.name, pod, number, failures)) in self._cluster.inventory.claims:
             number += 1
         return name
+
+    def _failures_since(self, template: PoolTemplate, pod: Pod) -> list[str]:
+        """Return what stands for the last failed binds of the pod's job, and the pool's last bad machine in its life.
+
+        Only the last ones are stored, so that a restart and another replica find the same.
+        """
+        failures = self._cluster.failures
+        binds = failures.binds.of_job(failures.job_of(pod)) if failures.has_any else ()
+        found = sorted({failed.uid: failed.decision or str(failed.last) for failed in binds}.values())
+        last = self._last_node_failure(template)
+        return [*found, last] if last and seconds_of(last) >= seconds_of(pod.metadata.creation_timestamp) else found
+
+    def _last_node_failure(self, template: PoolTemplate) -> str:
+        if template.name not in self._node_failures:
+            inventory = self._cluster.inventory
+            kinds = (inventory.instance_type(machine.instance_type) for machine in inventory.table(template).machines)
+            times = filter(None, (kind.status.last_node_failure for kind in kinds if kind is not None))
+            self._node_failures[template.name] = max(times, key=seconds_of, default="")
+        return self._node_failures[template.name]

@@ -58,7 +58,7 @@ NEVER: Json = {"name": "r", "where": ["false"]}
                 "pods": WANTS,
             },
             "t",
-            "its nodes have failed to publish their devices lately, next try at 2031-01-01T00:00:00Z",
+            "its nodes have failed to provide usable devices lately, next try at 2031-01-01T00:00:00Z",
         ),
         ({"types": {"t": {}}, "pods": WANTS}, "t", 'claim "gpu" request "r" (class a): no device matches'),
         (

@@ -141,6 +141,17 @@ async def test_a_pause_that_is_over_is_taken_out(server: MemoryApi) -> None:
     assert server.objects[path]["status"] == {"deviceFailures": 0, "registrationFailures": 0}
 
 
+async def test_the_time_of_a_failure_outlasts_its_pause(server: MemoryApi) -> None:
+    path, time = "/apis/dra-scheduler.dev/v1alpha1/instancetypes/t", "2026-01-01T00:00:00Z"
+    server.put(path, {"metadata": {"name": "t"}, "spec": {"offerings": [], "capacity": {}}})
+    ended = ChangeType(name="t", failure=Failure.DEVICES, failures=0, retry_after="")
+
+    for step in (replace(ended, failures=1, retry_after=time, node_failed_at=time), ended):
+        await StepWriter(server, ManualClock()).change_type(read_as(InstanceType, server.objects[path]), step)
+
+    assert server.objects[path]["status"] == {"deviceFailures": 0, "lastNodeFailure": time}
+
+
 async def test_a_pool_no_longer_shows_what_it_has_no_more(server: MemoryApi) -> None:
     path = "/apis/karpenter.sh/v1/nodepools/general"
     template = {"spec": {"nodeClassRef": {"group": "g", "kind": "k", "name": "n"}, "requirements": []}}
