@@ -40,6 +40,7 @@ class WaitKind(StrEnum):
     FAILING_NODES = "FailingNodes"
     FOREIGN_TAINT = "ForeignTaint"
     JOBS_ON_BAD_NODE = "JobsOnBadNode"
+    EMPTY_BAD_NODE = "EmptyBadNode"
     REPUBLISHED_SLICES = "RepublishedSlices"
     TERMINATING_PODS = "TerminatingPods"
     KARPENTERS_TURN = "KarpentersTurn"
@@ -85,6 +86,7 @@ _BOOT, _GATE = "DRA_REGISTRATION_TIMEOUT_SECONDS", "DRA_GATE_TIMEOUT_SECONDS"
 _BINDING = "DRA_BINDING_TIMEOUT_SECONDS"
 _GIVEN_UP, _UNDONE = "It is given up.", "The bind is undone, and the pod is scheduled again."
 _NODE_IS_THERE = "from the registration, or the last change of `Ready`"
+_FIRST_REFUSAL = "from the first refusal, or the last change of `Ready`"
 _REPAIR = (
     "repair the node, or delete the NodeClaim. The role nodeclaims does that unless a job runs on the node, "
     "or Karpenter planned it and no pod waits for it"
@@ -98,8 +100,7 @@ def _setup(what: str, reason: str, seconds: float = _GATE_SECONDS, setting: str 
 
 def _unfit(cause: str, reason: str) -> WaitRule:
     what = f"its empty node to take its pod, which it refuses for {cause}"
-    since = "from the first refusal, or the last change of `Ready`"
-    return WaitRule(_CLAIM, what, _GIVEN_UP, _GATE_SECONDS, since, _GATE, reason)
+    return WaitRule(_CLAIM, what, _GIVEN_UP, _GATE_SECONDS, _FIRST_REFUSAL, _GATE, reason)
 
 
 WAITS: dict[WaitKind, WaitRule] = {
@@ -225,6 +226,15 @@ WAITS: dict[WaitKind, WaitRule] = {
         _POD,
         "the end of other pods on a new node that lacks its devices, if its NodePool is at its limits",
         "Only an eviction would end the wait. Its condition names the NodeClaim: delete that, or raise the limit.",
+    ),
+    WaitKind.EMPTY_BAD_NODE: WaitRule(
+        _POD,
+        "an empty node that uses up the limits of a NodePool of this scheduler, and would take it if it were sound",
+        "The node is given up, and no failure is counted. If it is cordoned, or has a maintenance window or "
+        "`karpenter.sh/do-not-disrupt`, it stays, and the pod's condition names its NodeClaim.",
+        _GATE_SECONDS,
+        _FIRST_REFUSAL,
+        _GATE,
     ),
     WaitKind.REPUBLISHED_SLICES: WaitRule(
         _POD,

@@ -1,5 +1,6 @@
-"""Finds the empty new nodes that refuse a pod which they would take if they were as promised, whatever the reason.
+"""Finds the empty nodes that refuse a pod which they would take if they were as promised, whatever the reason.
 
+It is a pod that the node was launched for, or one that gets no new node because the NodePool is at its limits.
 A node that took its pod and never started it is marked too, once that pod is evicted.
 """
 
@@ -16,29 +17,30 @@ from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.inventory.replacements import UNFIT, is_to_go
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, INITIALIZED, has_taint, is_own
 from dra_scheduling.nodeclaims.launch_failures import failure_at, is_counted, shortfall
 from dra_scheduling.nodeclaims.lifecycle import COUNTING_SECONDS, gate_begins
-from dra_scheduling.nodeclaims.running_jobs import is_occupant
 from dra_scheduling.nodeclaims.unfit_mark import UnfitMark, unfit_mark
+from dra_scheduling.provisioning.blocking_nodes import broken_promise, empty_node, is_pool_full
 from dra_scheduling.provisioning.hosts.evaluation import evaluate_host
 from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, host_of_node
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised
 from dra_scheduling.provisioning.loop_guard import OF_DEVICES, bought_in_vain, foreign_taint
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
+from dra_scheduling.provisioning.pods_at_limits import PodsAtLimits
 from dra_scheduling.provisioning.topology.promised_domains import misplacement
 from dra_scheduling.state.unstarted_pods import UnstartedPod
 
 
-def concerned_claims(view: DisruptionView) -> Mapping[str, NodeClaim]:
-    """Return the NodeClaims that are marked, or whose empty node a pod waits for, in the order of their names."""
-    return view.cache.of_pods.each(_if_concerned, view)
+def concerned_claims(view: DisruptionView, at_limits: PodsAtLimits) -> Mapping[str, NodeClaim]:
+    """Return the NodeClaims that are marked, or whose empty node a pod may wait for, in the order of their names."""
+    return view.cache.of_pods.each(_if_concerned_at_limits if at_limits else _if_concerned, view)
 
 
 def changed_marks(
-    view: DisruptionView, claims: Iterable[NodeClaim], now: str
+    view: DisruptionView, claims: Iterable[NodeClaim], at_limits: PodsAtLimits, now: str
 ) -> Iterator[tuple[NodeClaim, UnfitMark | None]]:
     """Yield the NodeClaims whose mark is to be written or, with None, removed. `now` is RFC 3339 text."""
     moves = (move for move in view.cluster.failures.unstarted.moved.values() if move.closed_until)
@@ -48,6 +50,8 @@ def changed_marks(
         before = unfit_mark(claim)
         since = before.since if before else now
         found = _overdue_mark(view, claim, move, since) if move else _mark(view, claim, since=since, now=now)
+        if found is None and move is None and at_limits:
+            found = _limits_mark(view, claim, at_limits, since=since, now=now)
         if found is not None:
             found = replace(found, seen=before.seen if before and before.is_fresh(now) else now)
         if found != before:
@@ -75,14 +79,22 @@ def _if_concerned(view: DisruptionView, claim: NodeClaim) -> NodeClaim | None:
     return claim if UNFIT in claim.metadata.annotations or _waiting_beside(view, claim) else None
 
 
+def _if_concerned_at_limits(view: DisruptionView, claim: NodeClaim) -> NodeClaim | None:
+    return claim if _spare_node(view, claim) else _if_concerned(view, claim)
+
+
+def _spare_node(view: DisruptionView, claim: NodeClaim) -> Node | None:
+    """Return an empty node of ours that counts towards limits, and that no pod of its own waits for."""
+    template = view.cluster.inventory.template(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
+    if template is None or not template.limits or not is_own(claim) or is_to_go(claim):
+        return None
+    return None if _waiting_beside(view, claim) else empty_node(view.cluster, claim)
+
+
 def _waiting_beside(view: DisruptionView, claim: NodeClaim) -> list[Pod]:
     """Return the pending pods of a NodeClaim whose node is initialized and empty."""
-    cluster = view.cluster
-    state = cluster.nodes.get(claim.status.node_name)
-    if state is None or state.node.is_being_set_up or not claim.holds(INITIALIZED):
-        return []
-    waiting = list(filter(cluster.is_pending, cluster.nominated_pods(claim)))
-    return waiting if waiting and not any(map(is_occupant, view.pods_on(state.node.name))) else []
+    waiting = list(filter(view.cluster.is_pending, view.cluster.nominated_pods(claim)))
+    return waiting if waiting and empty_node(view.cluster, claim) else []
 
 
 def _mark(view: DisruptionView, claim: NodeClaim, *, since: str, now: str) -> UnfitMark | None:
@@ -117,18 +129,44 @@ def _refusal_mark(
     planned = [pending for pending in asked if pending not in unplanned]
     for pending, why in _refusals(view, host_of_node(state), planned, now).items():
         if why.reason != OUT_OF_BUDGET:
-            of_devices = pending.pod_class.has_devices and (why.wake & OF_DEVICES or shortfall(claim, state.node))
-            uid, cause = pending.pod.metadata.uid, as_reason(why).message
-            return UnfitMark(since=since, pod_uid=uid, message=cause, fault="devices" if of_devices else "node")
+            return _mark_for(claim, state.node, pending, why, since)
     for pending in planned:
         if message := misplacement(cluster, pending, labels, state.node):
             return UnfitMark(since=since, pod_uid=pending.pod.metadata.uid, message=message, fault="node")
     return None
 
 
+def _limits_mark(
+    view: DisruptionView, claim: NodeClaim, at_limits: PodsAtLimits, *, since: str, now: str
+) -> UnfitMark | None:
+    cluster, node = view.cluster, _spare_node(view, claim)
+    if node is None or is_kept(claim, node) or _is_spoken_for(view, node) or node.name in cluster.maintenance.by_node:
+        return None
+    if not is_pool_full(cluster, view.limits, claim):
+        return None
+    # The pod of the last mark comes first, since the sample may not have it again.
+    known = at_limits.waiting(before.pod_uid) if (before := unfit_mark(claim)) else None
+    pods = (pod for pod in (known, *at_limits.sample(now)) if pod and node.name not in cluster.failures.avoided_by(pod))
+    answers = [ask(cluster, pod, view.situation.replanning) for pod in pods]
+    with cluster.statement():
+        context = Hosts(cluster, SearchBudget(), now, view.situation.without_hosts).context
+        for asked in answers:
+            if not isinstance(asked, Refusal) and (why := broken_promise(cluster, claim, asked, context)):
+                return replace(_mark_for(claim, node, asked, why, since), fills_limits=True)
+    return None
+
+
+def _mark_for(claim: NodeClaim, node: Node, asked: PendingPod, why: Refusal, since: str) -> UnfitMark:
+    of_devices = asked.pod_class.has_devices and (why.wake & OF_DEVICES or shortfall(claim, node))
+    uid, cause = asked.pod.metadata.uid, as_reason(why).message
+    return UnfitMark(since=since, pod_uid=uid, message=cause, fault="devices" if of_devices else "node")
+
+
 def _is_spoken_for(view: DisruptionView, node: Node) -> bool:
     """Whether others count on the node, or somebody has closed it: to remove it, or perhaps to examine it."""
-    is_held = any(hold.pod or hold.reservation for hold in view.cluster.holds.on(node.name))
+    # A job that has reserved the node's part of the limits only waits for it to go.
+    holds = view.cluster.holds.on(node.name)
+    is_held = any(hold.pod or (hold.reservation and not hold.reservation.is_emptied) for hold in holds)
     is_closed = node.spec.unschedulable or has_taint(node, DISRUPTED_TAINT) or view.cluster.is_closing(node.name)
     return is_held or is_closed or bool(view.held_by_others(node.name))
 

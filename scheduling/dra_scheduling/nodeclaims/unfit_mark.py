@@ -1,4 +1,4 @@
-"""The scheduler's word that an empty new node does not take or start a pod that it was launched for.
+"""The scheduler's word that an empty node does not take or start a pod that gets no other node because of it.
 
 Only the scheduler can tell, and only the role `nodeclaims` counts failures. So the one writes it on the NodeClaim for
 as long as it is true, and the other gives the node up at the deadline.
@@ -29,6 +29,8 @@ class UnfitMark(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, r
     """The node took the pod and never started it. The deadline has passed, and the pod is evicted."""
     is_kept: bool = False
     """The failure is to be counted, but the node stays."""
+    fills_limits: bool = False
+    """The node was not launched for the pod, but uses up its NodePool's limits. No failure is counted."""
     seen: str = ""
     """When the scheduler last wrote that this is still so."""
 

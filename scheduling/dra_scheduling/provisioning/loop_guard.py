@@ -5,7 +5,7 @@ node has been given up, which backs its type off; `disruption/unfit_nodes.py` se
 taint that its NodePool did not give it, the pod waits for its end until the gate's deadline, then gets another node.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 
 import msgspec
 
@@ -18,19 +18,15 @@ from dra_scheduling.fit.plugins.taint_toleration import taint_text, untolerated
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import is_to_go
-from dra_scheduling.model.crds.instancetypes import Failure
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
-from dra_scheduling.nodeclaims.initialization import is_given_up
-from dra_scheduling.nodeclaims.launch_failures import has_failed, shortfall
 from dra_scheduling.nodeclaims.lifecycle import gate_begins
 from dra_scheduling.nodeclaims.running_jobs import is_emptied
 from dra_scheduling.provisioning.gangs.waiting import gang_of
 from dra_scheduling.provisioning.hosts.evaluation import evaluate_host
 from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, host_of_node
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised, unused_nodes_for
-from dra_scheduling.provisioning.hosts.new_hosts import LIMIT_REACHED
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
@@ -142,21 +138,6 @@ def _refusal(state: NodeState, kind: str, asked: PendingPod, context: PlanContex
     # The empty node is why no other is made, whatever it has against the pod.
     facts = msgspec.structs.replace(why.facts, cause="")
     return framed(msgspec.structs.replace(why, reason="NodeDoesNotHelp", wake=wake, facts=facts), f"{text}: ", hint)
-
-
-def with_kept_node(cluster: Cluster, pod: Pod, refusals: Sequence[Refusal]) -> Iterator[Refusal]:
-    """Yield the refusals of a plan. That of a limit names the pod's own bad node, if other pods keep that."""
-    kept = (
-        claim
-        for claim, state in cluster.nodes_made_for(pod)
-        if not is_to_go(claim)
-        and (is_given_up(claim) or has_failed(claim, Failure.DEVICES) or shortfall(claim, state.node))
-        and not all(charge.is_daemon for charge in state.charges.values())
-    )
-    for refusal in refusals:
-        claim = next(kept, None) if refusal.reason == LIMIT_REACHED.reason else None
-        remedy = "did not come up as promised and stays for other pods: delete it, or raise the limit"
-        yield refusal if claim is None else framed(refusal, after=f" (NodeClaim {claim.name} {remedy})")
 
 
 class TaintedNode(msgspec.Struct, frozen=True, kw_only=True):

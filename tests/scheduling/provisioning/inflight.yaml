@@ -310,4 +310,4 @@
   nodeclaims: {old: {is: {type: gpu}, node: n1, pods: [p], conditions: {Launched: true, Initialized: true, DevicesAsPromised: DevicesMissing}}}
   nodes: {n1: {labels: {pool: default, type: gpu, karpenter.sh/initialized: "true"}}}
   pods: {p: {wants: [r]}, job: {runs: n1}}
-  refuses: {p: "its limits are reached (NodeClaim old did not come up as promised and stays for other pods: delete it, or raise the limit)"}
+  refuses: {p: "its limits are reached (NodeClaim old is faulty and stays for other pods: delete it, or raise the limit)"}

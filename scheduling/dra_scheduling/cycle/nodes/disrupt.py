@@ -3,7 +3,7 @@
 What it decides is a list of writes, in order. Until they are made (or not), nothing new is decided; what is left of an
 earlier decision, by this process or another, is found on the NodeClaims themselves.
 
-It also marks the new nodes that refuse their pods. Those are failed launches, so that goes on with disruption off.
+It also marks the empty nodes that refuse pods and keep them from other nodes. That goes on with disruption off.
 """
 
 from collections.abc import Iterable, Mapping
@@ -30,6 +30,7 @@ from dra_scheduling.model.crds.holds import REPLACEMENT, Hold
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, has_taint
 from dra_scheduling.provisioning.pending_changes import VanishedPool
+from dra_scheduling.provisioning.pods_at_limits import PodsAtLimits
 
 CARRY_SECONDS = 1.0
 """The interval at which decisions that are under way are continued."""
@@ -87,7 +88,7 @@ class StayNotices:
 class Disruptor(LoopPart):
     """The controller that removes nodes; everything it knows besides the cluster is in its `state`."""
 
-    def __init__(  # noqa: PLR0913  the last three are optional
+    def __init__(  # noqa: PLR0913  the last four are optional
         self,
         cluster: Cluster,
         interval: float,
@@ -97,11 +98,13 @@ class Disruptor(LoopPart):
         state: DisruptState | None = None,
         gate_seconds: float = 0.0,
         removes_nodes: bool = True,
+        at_limits: PodsAtLimits | None = None,
     ) -> None:
         known = DisruptState() if state is None else state
         self._cluster = cluster
         self._interval, self._gate_seconds = interval, gate_seconds
         self._removes_nodes = removes_nodes
+        self._at_limits = PodsAtLimits(cluster) if at_limits is None else at_limits
         self._deadlines = deadlines
         self._reporter = reporter
         self._decides_at, self._carries_at = known.decides_at, known.carries_at
@@ -225,12 +228,12 @@ class Disruptor(LoopPart):
         return self._decided(view, now) if is_deciding else confirmed
 
     def _marks(self, view: DisruptionView, now: float) -> tuple[Step, ...]:
-        """Compare the next few new nodes: all nodes of a large gang may stand empty while it waits for the last."""
-        left = [claim for name, claim in concerned_claims(view).items() if name > self._last_compared]
+        """Compare the next few empty nodes: all nodes of a large gang may stand empty while it waits for the last."""
+        left = [claim for name, claim in concerned_claims(view, self._at_limits).items() if name > self._last_compared]
         self._last_compared = left[MOST_NODES - 1].name if len(left) > MOST_NODES else ""
         if self._last_compared:
             self._carries_at = now + CARRY_SECONDS
-        changed = changed_marks(view, left[:MOST_NODES], time_of(now // 1))
+        changed = changed_marks(view, left[:MOST_NODES], self._at_limits, time_of(now // 1))
         return tuple(MarkUnfit(claim=claim, mark=mark) for claim, mark in changed)
 
     def _confirmed(self, steps: tuple[Step, ...], now: float) -> tuple[Step, ...]:

@@ -13,6 +13,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.pods_at_limits import PodsAtLimits
 from dra_scheduling.state.assignments import Refused
 from dra_scheduling.state.gang_refusals import GangRefusal
 from dra_scheduling.volumes.pod_volumes import VOLUME_CHANGES
@@ -92,6 +93,7 @@ class PlanRefusals:
         self._supply = self._domains = self._charges = self._storage = 0
         self._refusals: dict[str, tuple[KeptRefusal, tuple[int, ...]]] = {}
         """Each with the revision of the supply for which it holds."""
+        self.at_limits = PodsAtLimits(cluster)
         for kept in state.values():
             self.keep(kept)
         cluster.holds.watchers.append(self._hold_changed)
@@ -113,10 +115,12 @@ class PlanRefusals:
         """Store a refusal."""
         revision = self._revision_for(kept.refused) if kept.is_current else ()
         self._refusals[kept.refused.pod.metadata.uid] = kept, revision
+        self.at_limits.note(kept.refused)
 
     def drop(self, uid: str) -> None:
         """Forget the pod's refusal."""
         self._refusals.pop(uid, None)
+        self.at_limits.drop(uid)
 
     def changed(self, change: ClusterEvent) -> None:
         """Outdate the refusals that a change of these kinds could lift."""
