@@ -48,7 +48,7 @@ def test_the_command_plays_in_fresh_processes_and_says_where_to_go_on():
     said = subprocess.check_output(command, env=os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}, text=True)
 
     assert said.startswith("still to play: FIRST=500 HISTORIES=1\n")
-    assert "\n0 of 6 histories fail;" in said
+    assert "\n0 of 7 histories fail;" in said
 
 
 def test_a_job_backs_off_longer_after_each_failure_and_fails_after_its_retries():
