@@ -20,10 +20,10 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.nodeclaims import NodeClaimSituation, Step, Wait, gate_step, is_own
 from dra_scheduling.nodeclaims.conditions import REGISTERED
-from dra_scheduling.nodeclaims.karpenter_faults import FaultyNodes
 from dra_scheduling.nodeclaims.karpenter_nodeclaims import delegated_step, finishing_step, stuck_step
 from dra_scheduling.nodeclaims.karpenter_protection import keeps_node, protection_step
 from dra_scheduling.nodeclaims.setup_history import SetupHistory
+from dra_scheduling.provisioning.karpenter_faults import FaultyNodes
 from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.wire import KubernetesObject, key_of
 
