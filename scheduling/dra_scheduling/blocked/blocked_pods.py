@@ -128,7 +128,8 @@ class BlockedPods:
 
     def absence(self, pod: Pod) -> Refusal | None:
         """Return what the pod needed and no node or other pod had, at the last `settle`."""
-        entry = self._entries.get(pod.key) if pod.key in self.reasons else None
+        # Verdicts outlast the last Queue. A new process would have none, and must give the same message.
+        entry = self._entries.get(pod.key) if pod.key in self.reasons and self._sources.tree else None
         return next((one for one in entry.refusals if one.reason in ABSENCES), None) if entry else None
 
     def follow(self) -> None:

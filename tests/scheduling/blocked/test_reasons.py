@@ -18,6 +18,7 @@ from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES
 from dra_scheduling.cycle.status.jobs_within_quota import jobs_within_quota
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
 from dra_scheduling.wire import read
@@ -300,6 +301,20 @@ def test_a_full_node_does_not_hide_what_is_absent(reason):
     assert site.shown["p"].startswith(site.blocked.reason(site.find(Pod, "p")).message + "; ")
     assert "Insufficient" not in site.shown["p"]
     assert "victims" not in site.shown["p"]
+
+
+def test_a_message_does_not_depend_on_queues_that_are_gone():
+    site = Site()
+    for name in "abc":
+        site.drop(Queue, name)
+    site.run()
+    OBSTACLES["TopologyLabelMissing"](scene := Scene(pod("p"), site.queue))
+    del scene.meta["labels"]
+
+    site.put(read(scene.pod))
+    site.run()
+
+    assert "missing required label" in site.shown["p"]
 
 
 @pytest.mark.parametrize("of_others", [False, True])
