@@ -191,6 +191,7 @@ def test_a_user_who_may_read_nothing_is_told_what_was_not_checked(plane) -> None
         "competitors",
         "descheduler",
         "karpenter",
+        "waits",
     }
 
 
