@@ -37,7 +37,7 @@ def test_the_story_of_a_pending_pod_is_asked_for_too() -> None:
 
 
 def test_a_tree_whose_command_line_ends_otherwise_is_told_by_a_diff(other_tree: Path) -> None:
-    program = other_tree / "scheduling" / "dra_cli" / "__main__.py"
+    program = other_tree / "operator" / "dra_cli" / "__main__.py"
     program.write_text(f"{program.read_text()}\n\ndef main(words: list[str]) -> int:\n    raise ValueError(words[0])\n")
     asked = [["check", str(PENDING)]]
     ((words, lines),) = differences(answers(ROOT, asked), answers(other_tree, asked)).items()

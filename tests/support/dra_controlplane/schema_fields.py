@@ -11,7 +11,7 @@ from dra_controlplane.build import KUBERNETES
 from dra_controlplane.go_build import download_sources
 
 HERE = Path(__file__).resolve().parents[2] / "controlplane"
-TARGET = HERE.parent.parent / "scheduling" / "dra_cli" / "manifests" / "schema_fields.json"
+TARGET = HERE.parent.parent / "operator" / "dra_cli" / "manifests" / "schema_fields.json"
 VERSIONS = ("1.36", "1.37", "1.38")
 GROUPS = (
     "api__v1",

@@ -26,7 +26,7 @@ METRICS_PAGE = ROOT / "docs/reference/metrics.md"
 LIMITS_PAGE = ROOT / "docs/reference/limits.md"
 SCRAPING = ROOT / "manifests/monitoring/prometheus.yml"
 RULES = ROOT / "manifests/monitoring/alerts.yml"
-CRD_SCHEMAS = ROOT / "scheduling/dra_cli/manifests/crd_schemas.json"
+CRD_SCHEMAS = ROOT / "operator/dra_cli/manifests/crd_schemas.json"
 FIRST_SETTINGS = (
     "DRA_EVICTION",
     "DRA_GPU",
