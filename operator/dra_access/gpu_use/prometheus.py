@@ -8,7 +8,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from http import HTTPStatus
 from pathlib import Path
-from typing import TypeVar
 
 import aiohttp
 import msgspec
@@ -100,7 +99,6 @@ class _GoogleError(msgspec.Struct):
 _METRIC, _VALUES = msgspec.json.Decoder(dict[str, str]), msgspec.json.Decoder(list[tuple[float, str]])
 _ERROR, _WARNINGS = msgspec.json.Decoder(str | _GoogleError | None), msgspec.json.Decoder(list[str] | None)
 _UNDECODABLE = (msgspec.DecodeError, UnicodeError, RecursionError)
-T = TypeVar("T")
 
 
 def headers_named(lines: Iterable[str]) -> dict[str, str]:
@@ -238,7 +236,7 @@ class PrometheusServer:
             raise self._strange_reply() from None
         return GpuSeries(metric, values)
 
-    def _part(self, decoder: msgspec.json.Decoder[T], raw: msgspec.Raw) -> T:
+    def _part[T](self, decoder: msgspec.json.Decoder[T], raw: msgspec.Raw) -> T:
         if len(raw) > _LONGEST_PART:
             raise self._too_large(f"{_LONGEST_PART:,} bytes in one series or message")
         return decoder.decode(raw)

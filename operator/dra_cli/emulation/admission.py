@@ -10,6 +10,7 @@ from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.crds.device_usage import LAST_RESORT_SINCE, DeviceUsage
 from dra_scheduling.model.crds.podgroups import PriorityClass
+from dra_scheduling.model.metadata.timestamps import moment_of
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import DaemonSet
@@ -172,10 +173,8 @@ def _mapping(value: object) -> Mapping[str, object] | None:
 
 
 def _moment(text: str) -> datetime | None:
-    if "T24" in text:  # Python reads 24:00, and the API server does not
-        return None
+    moment = moment_of(text)
     try:
-        moment = datetime.fromisoformat(text)
-        return moment.astimezone(UTC) if moment.tzinfo and moment.year < MAXYEAR else None
-    except OverflowError, ValueError:
+        return moment.astimezone(UTC) if moment and moment.year < MAXYEAR else None
+    except OverflowError:
         return None

@@ -1,7 +1,7 @@
 """The objects of an input as a cluster would hold them, with their files and problems. `complete` makes them."""
 
 from collections.abc import Mapping
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -16,7 +16,6 @@ from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.wire import KubernetesObject, key_of
 
 FILE_SETTINGS = simulated_settings()
-K = TypeVar("K", bound=KubernetesObject)
 
 
 class ManifestSubject(NamedTuple):
@@ -69,7 +68,7 @@ class LoadedManifests(msgspec.Struct, frozen=True, kw_only=True):
     settings: SchedulerSettings = FILE_SETTINGS
     replaced: tuple[ReplacedObject, ...] = ()
 
-    def of(self, kind: type[K]) -> tuple[K, ...]:
+    def of[K: KubernetesObject](self, kind: type[K]) -> tuple[K, ...]:
         """Return the objects of one kind, by namespace and name."""
         return tuple(value for value in self.objects if isinstance(value, kind))
 

@@ -4,7 +4,6 @@ import json
 import uuid
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from typing import TypeVar
 
 import msgspec
 
@@ -23,7 +22,6 @@ NAME_SPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "dra-scheduler.dev")
 # Longer than the server's, which tries again where a name is taken: here, no name depends on the others.
 SUFFIX_LENGTH = 10
 SHOWN = 5
-T = TypeVar("T", bound=KubernetesObject)
 
 
 class Names:

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from dra_binder.claim_queries import consumer_keys, released, reserved
 from dra_binder.plan import Plan, make_plan, special_claim, special_names
-from dra_cli.manifests.names_and_uids import T, owned_by, uid_of, with_uid
+from dra_cli.manifests.names_and_uids import owned_by, uid_of, with_uid
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.events import ObjectChanged, ObjectRemoved
@@ -47,11 +47,11 @@ class SimulatedApi:
         """The texts of the Events `Unconsolidatable` in their order, each with the NodePool that had it first."""
         self.watchers: list[ObjectWatcher] = []
 
-    def get(self, kind: type[T], key: ObjectKey) -> T | None:
+    def get[T: KubernetesObject](self, kind: type[T], key: ObjectKey) -> T | None:
         """Return the object of that name."""
         return cast("T | None", self.objects.get((kind, key)))
 
-    def of(self, kind: type[T]) -> list[T]:
+    def of[T: KubernetesObject](self, kind: type[T]) -> list[T]:
         """Return the objects of a kind, by name."""
         return sorted((one for one in self.objects.values() if isinstance(one, kind)), key=key_of)
 
@@ -196,7 +196,7 @@ class SimulatedApi:
         keys = (*claim_keys(pod).values(), *sorted(self._claims_by_pod().get(pod.metadata.uid, ())))
         return [claim for key in dict.fromkeys(keys) if (claim := self.get(ResourceClaim, key))]
 
-    def _renewed(self, value: T, name: str) -> T:
+    def _renewed[T: KubernetesObject](self, value: T, name: str) -> T:
         meta, now = value.metadata, time_of(self.time)
         uid = uid_of("successor" if name == meta.name else name, meta.uid)
         return replace(value, metadata=replace(meta, name=name, uid=uid, creation_timestamp=now, deletion_timestamp=""))

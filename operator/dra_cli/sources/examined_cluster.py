@@ -3,15 +3,12 @@
 import asyncio
 from collections.abc import Callable, Hashable
 from http import HTTPStatus
-from typing import Any, TypeVar
+from typing import Any
 
 from dra_cli.sources.live_cluster import PAGE, LiveCluster
 from dra_kube.api import JSON, Json
 from dra_kube.errors import error_of, or_none
 from dra_scheduling.wire import KubernetesObject
-
-T = TypeVar("T")
-K = TypeVar("K", bound=Hashable)
 
 
 class ExaminedCluster:
@@ -29,7 +26,7 @@ class ExaminedCluster:
                 self._listed[kind] = list(self.live.objects(kind))
         return [one for kind in dict.fromkeys(kinds) for one in self._listed[kind]]
 
-    def derived(self, build: Callable[[ExaminedCluster, K], T], key: K) -> T:
+    def derived[K: Hashable, T](self, build: Callable[[ExaminedCluster, K], T], key: K) -> T:
         """Return what `build` makes of this cluster and the key. It runs only once, however many checks ask."""
         if (build, key) not in self._derived:
             self._derived[build, key] = build(self, key)

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 from enum import Enum, auto
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from dra_cli.emulation.complete import complete
 from dra_cli.emulation.ignored_input import mention_ignored
@@ -40,8 +40,6 @@ from dra_scheduling.wire import KubernetesObject, key_of
 if TYPE_CHECKING:
     from dra_cli.sources.live_cluster import Change, LiveCluster
 
-K = TypeVar("K", bound=KubernetesObject)
-T = TypeVar("T")
 ChangeWatcher = Callable[[type[KubernetesObject], ObjectKey, KubernetesObject | None, KubernetesObject | None], None]
 Kinds = Sequence[type[KubernetesObject]]
 MOST_LINES = 3
@@ -182,16 +180,16 @@ class Snapshot:
             cluster.apply(value)
         return cluster
 
-    def of(self, kind: type[K]) -> list[K]:
+    def of[K: KubernetesObject](self, kind: type[K]) -> list[K]:
         """Return the objects of one kind, by namespace and name."""
         found = (some.values() for own, some in self._by_kind.items() if issubclass(own, kind))
         return sorted((value for some in found for value in some), key=key_of)
 
-    def by_key(self, kind: type[K]) -> Mapping[ObjectKey, K]:
+    def by_key[K: KubernetesObject](self, kind: type[K]) -> Mapping[ObjectKey, K]:
         """Return the objects of one kind, in no order and at no cost; the mapping follows the changes."""
         return self._by_kind[kind]
 
-    def kept(self, build: Callable[[Snapshot], T], *kinds: type) -> T:
+    def kept[T](self, build: Callable[[Snapshot], T], *kinds: type) -> T:
         """Return what `build` makes of this snapshot, built again only after an object of these kinds has changed.
 
         `object` stands for every kind. Without kinds it is built once, and may follow by `watchers`.

@@ -3,18 +3,16 @@
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from http import HTTPStatus
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from dra_cli.reports.device_racks import natural_order
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.sharing.read_rights import Visitor
 
-T = TypeVar("T")
-U = TypeVar("U")
 ROWS = 100
 MOST_DIGITS = 9
 SORT = "sort"
-SortKeys = Mapping[str, Callable[[T], str | float | None]]
+type SortKeys[T] = Mapping[str, Callable[[T], str | float | None]]
 """The value of a row in each column that sorts, by the column's title in lower case and with hyphens."""
 
 
@@ -26,7 +24,7 @@ class ListOrder(NamedTuple):
     is_descending: bool = False
     parameter: str = SORT
 
-    def applied(self, rows: Sequence[T], keys: SortKeys[T]) -> Sequence[T]:
+    def applied[T](self, rows: Sequence[T], keys: SortKeys[T]) -> Sequence[T]:
         """Return the rows in this order. Equal ones keep theirs, and those without a value come last."""
         if not self.column:
             return rows
@@ -56,7 +54,7 @@ class Paged[T]:
         """The place of the last row in the whole list; like `first`, counted from one."""
         return self.first + len(self.rows) - 1
 
-    def of(self, rows: Sequence[U]) -> Paged[U]:
+    def of[U](self, rows: Sequence[U]) -> Paged[U]:
         """Return the same page with what was made of its rows."""
         return Paged(rows, self.number, self.pages, self.total, self.first, self.parameter, self.order)
 
@@ -110,7 +108,7 @@ class PageRequest:
         column = asked.removeprefix("-")
         return ListOrder(known, column if column in known else "", asked != column, name)
 
-    def paged(
+    def paged[T](
         self, rows: Sequence[T], size: int = ROWS, parameter: str = "page", keys: SortKeys[T] | None = None
     ) -> Paged[T]:
         """Return the page that is asked for, or the nearest one that there is, of the rows in the order asked for."""

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Callable, Iterable
 from functools import partial
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from dra_cli.reports.device_census import FREE, DeviceEntry
 from dra_cli.reports.device_racks import node_racks
@@ -21,7 +21,6 @@ from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 
-T = TypeVar("T")
 FIRST_ROWS = 8
 MOST_WORDS = 8
 MOST_SORTED = 10_000
@@ -49,7 +48,7 @@ def search_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     words, only = list(dict.fromkeys(request.search.casefold().split()))[:MOST_WORDS], request.query.get("kind", "")
     results: list[SearchSection] = []
 
-    def search(
+    def search[T](
         route: str,
         title: str,
         every: Iterable[T],

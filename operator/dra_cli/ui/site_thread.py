@@ -13,7 +13,6 @@ from contextlib import suppress
 from enum import IntEnum
 from functools import partial
 from http import HTTPStatus
-from typing import TypeVar
 
 from dra_cli.sources.live_cluster import Change
 from dra_cli.sources.snapshots import time_now
@@ -25,7 +24,6 @@ from dra_cli.ui.web_site import HtmlPage, PageNotice, WebSite
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.pods import Pod
 
-T = TypeVar("T")
 SAMPLE_SECONDS = 10.0
 
 
@@ -93,7 +91,7 @@ class SiteThread:
             self._last_bug = text
             sys.stderr.writelines(text.splitlines(keepends=True))
 
-    def _submit(self, work: Callable[[], T], rank: WorkRank) -> Future[T]:
+    def _submit[T](self, work: Callable[[], T], rank: WorkRank) -> Future[T]:
         future: Future[T] = Future()
         self._work.put((rank, next(self._numbers), partial(_settle, future, work)))
         return future
@@ -125,7 +123,7 @@ class SiteThread:
         self._set_time()
         return self._guarded(request, lambda: self.sites.of(request.visitor).begin(request))
 
-    def _guarded(self, request: PageRequest, work: Callable[[], T]) -> T | HtmlPage:
+    def _guarded[T](self, request: PageRequest, work: Callable[[], T]) -> T | HtmlPage:
         try:
             return work()
         except Exception as error:  # noqa: BLE001  one broken page must not end the others

@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -10,7 +9,6 @@ from msgspec.structs import replace
 from dra_kube.errors import ApiError
 from dra_operator.providers.machine_port import MachineOrder, MachineProvider, ProviderError, ProviderMachine
 
-T = TypeVar("T")
 CALL_SECONDS = 120.0
 
 
@@ -110,7 +108,7 @@ class KnownMachines:
             elif _is_news(machine, known.machine, before.get(name)) or known.is_staying:
                 self.signal(name)
 
-    async def _call(self, call: Awaitable[T], name: str = "") -> T:
+    async def _call[T](self, call: Awaitable[T], name: str = "") -> T:
         try:
             async with asyncio.timeout(CALL_SECONDS):
                 return await call

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum, auto
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 import msgspec
 
@@ -14,8 +14,6 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject, key_of
 from dra_scheduling.wire.interning import share_with_former
-
-T = TypeVar("T", bound=Value)
 
 
 class Novelty(Enum):
@@ -37,11 +35,11 @@ class Cache:
     def __init__(self) -> None:
         self._objects: dict[Kind, dict[ObjectKey, KubernetesObject]] = {kind: {} for kind in BY_KIND}
 
-    def get(self, kind: type[T], key: ObjectKey) -> T | None:
+    def get[T: Value](self, kind: type[T], key: ObjectKey) -> T | None:
         """Return the object, or None where there is none."""
         return cast("T | None", self._objects[cast("Kind", kind)].get(key))
 
-    def get_all(self, kind: type[T], keys: Iterable[ObjectKey]) -> tuple[T, ...]:
+    def get_all[T: Value](self, kind: type[T], keys: Iterable[ObjectKey]) -> tuple[T, ...]:
         """Return those of the objects that are there."""
         return tuple(value for key in keys if (value := self.get(kind, key)) is not None)
 
@@ -49,7 +47,7 @@ class Cache:
         """Return how many objects of the kind there are."""
         return len(self._objects[kind])
 
-    def of_kind(self, kind: type[T]) -> Iterator[T]:
+    def of_kind[T: Value](self, kind: type[T]) -> Iterator[T]:
         """Yield the objects of a kind as they are at this moment."""
         yield from cast("list[T]", list(self._objects[cast("Kind", kind)].values()))
 

@@ -1,12 +1,10 @@
 """Updates of dictionaries that leave no empty entries behind, so that an index is only as large as its content."""
 
 from collections.abc import Callable, Hashable, Iterable, Mapping
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from _typeshed import SupportsItems
-
-Key = TypeVar("Key")
 
 
 def grouped_by[Item, Key](items: Iterable[Item], key: Callable[[Item], Key]) -> dict[Key, list[Item]]:

@@ -5,10 +5,9 @@ from datetime import UTC, datetime, timedelta
 from functools import lru_cache
 
 from dra_scheduling.model.expiry import expiring
+from dra_scheduling.model.metadata.timestamps import moment_of
 from kube_cel.functions.times import duration_nanoseconds
 
-_TIME = re.compile(r"\d{4}-\d\d-\d\dT(?!24)\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)", re.ASCII)
-"""Python reads 24:00:00 since 3.14, and Go does not."""
 _NUMBER = re.compile(r"[+-]?(\d+(\.\d*)?|\.\d+)", re.ASCII)
 _MOST_NANOSECONDS = 2**63 - 1
 """What a duration of Go holds, 292 years."""
@@ -25,12 +24,7 @@ def seconds_of(time: str) -> float:
 @expiring
 @lru_cache(maxsize=4_096)
 def _parsed(time: str) -> float:
-    if _TIME.fullmatch(time) is None:
-        return 0.0
-    try:
-        return datetime.fromisoformat(time).timestamp()
-    except ValueError:
-        return 0.0
+    return moment.timestamp() if (moment := moment_of(time)) else 0.0
 
 
 def time_of(seconds: float) -> str:

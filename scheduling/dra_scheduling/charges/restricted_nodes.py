@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import Key, add_count, exchange, plus
+from dra_scheduling.basics.mappings import add_count, exchange, plus
 from dra_scheduling.charges.maintenance import PlannedMaintenance
 from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Taint, Toleration
 from dra_scheduling.model.pods import CORDON_TAINT, NOT_READY_TAINT, UNREACHABLE_TAINT, Node
@@ -109,7 +109,7 @@ class BarrierSums:
         return {one: max(have - self.foreign.get(one, NO_AMOUNTS).get(name, 0), 0) for one, have in unused.items()}
 
 
-def add_under(sums: dict[Key, dict[str, int]], key: Key, amounts: Amounts, sign: int) -> None:
+def add_under[Key](sums: dict[Key, dict[str, int]], key: Key, amounts: Amounts, sign: int) -> None:
     """Add amounts to the sum under a key; an empty sum is not stored."""
     exchange(sums, key, plus(sums.get(key, NO_AMOUNTS), amounts, sign) or None)
 

@@ -13,7 +13,7 @@ programs.
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from enum import Enum, auto
 from functools import partial
-from typing import NamedTuple, Self, TypeVar
+from typing import NamedTuple, Self
 
 import msgspec
 from msgspec.structs import replace
@@ -48,8 +48,6 @@ from dra_scheduling.volumes.book import VolumeBook
 EVICTED_AT = "9999-12-31T23:59:59Z"
 """The deletion timestamp of a pod that a statement evicts: no deadline of its has passed."""
 
-_Key = TypeVar("_Key")
-_Value = TypeVar("_Value")
 SUFFIX = " recreated"
 
 
@@ -374,7 +372,7 @@ class Statement:
         self._parts.nodes[state.node.name] = state
         add_count(self._offers, state.offered, 1)
 
-    def _note(self, notes: dict[_Key, _Value], key: _Key, value: _Value | None) -> None:
+    def _note[Key, Value](self, notes: dict[Key, Value], key: Key, value: Value | None) -> None:
         """Keep a note of the statement's own, or drop it; the journal keeps the one before."""
         before = exchange(notes, key, value)
         self._journal.note(lambda: exchange(notes, key, before))

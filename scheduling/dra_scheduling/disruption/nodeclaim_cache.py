@@ -4,7 +4,7 @@ No reading may depend on the time, or be made while a statement is open.
 """
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 from dra_scheduling.basics.mappings import discard_member
 from dra_scheduling.cluster import Cluster
@@ -17,8 +17,6 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Node, Pod
 
-Context = TypeVar("Context")
-Reading = TypeVar("Reading")
 Input = tuple[Hashable, Hashable]
 """A kind of input, and its name."""
 PODS_ON, SERVICE = "pods on", "service"
@@ -36,7 +34,9 @@ class Readings:
         self._answers: dict[Hashable, dict[str, Any]] = {}
         self._common: object = None
 
-    def each(self, read: Callable[[Context, NodeClaim], Reading | None], context: Context) -> Mapping[str, Reading]:
+    def each[Context, Reading](
+        self, read: Callable[[Context, NodeClaim], Reading | None], context: Context
+    ) -> Mapping[str, Reading]:
         """Return the results other than None, by the NodeClaims' names and in their order."""
         table = self._tables.setdefault(read, {})
         if read not in self._answers or len(table) < len(self._claims):

@@ -8,7 +8,6 @@ waits only before the last ready replica, while another is being moved or is und
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from typing import TypeVar
 
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.restricted_nodes import is_down
@@ -26,7 +25,6 @@ START_SECONDS = 1_800.0
 """A drifted node waits for a replica that is not ready until that is so old."""
 DRAINED_SHARE = 0.25
 """So much of a service may be away for drains, as in a default rollout. Else no node with two replicas could go."""
-Part = TypeVar("Part")
 
 
 class ServiceOutages:
@@ -51,7 +49,7 @@ class ServiceOutages:
         """Return the same for pods that make room for a job. To stop an idle notebook for that is no outage."""
         return self.caused_by(filter(self._is_in_use, pods) if self._services else ())
 
-    def beyond(self, most: int, parts: Mapping[Part, Sequence[Pod]]) -> dict[Part, str]:
+    def beyond[Part](self, most: int, parts: Mapping[Part, Sequence[Pod]]) -> dict[Part, str]:
         """Return the parts whose eviction, in this order, would cause more than `most` outages, each with why."""
         found, gone, stopped = dict[Part, str](), dict[ObjectKey, Replica](), set[ServiceKey]()
         for part, pods in parts.items():
@@ -64,7 +62,9 @@ class ServiceOutages:
                 stopped.update(more)
         return found
 
-    def below_safe_number(self, parts: Mapping[Part, Sequence[Pod]], safe: Collection[ObjectKey]) -> Iterator[Part]:
+    def below_safe_number[Part](
+        self, parts: Mapping[Part, Sequence[Pod]], safe: Collection[ObjectKey]
+    ) -> Iterator[Part]:
         """Yield the parts with `safe` pods for which no spare replica would stay, if all parts were evicted."""
 
         def may_go(key: ObjectKey) -> bool:
@@ -83,7 +83,7 @@ class ServiceOutages:
 
         return self._cluster.charges.protection.equal_replicas.beyond_spares(parts, safe, going, service_of)
 
-    def out_of_turn(
+    def out_of_turn[Part](
         self, moved: Mapping[Part, Sequence[Pod]], evicted: Iterable[Pod] = (), share: float = 0.0
     ) -> dict[Part, str]:
         """Return the parts that may not move together with the earlier ones and the `evicted` pods, each with why.
@@ -99,7 +99,7 @@ class ServiceOutages:
                 gone |= lost
         return found
 
-    def against_drains(self, nodes: Mapping[Part, Sequence[Pod]]) -> dict[Part, str]:
+    def against_drains[Part](self, nodes: Mapping[Part, Sequence[Pod]]) -> dict[Part, str]:
         """Return `out_of_turn` for nodes. A drain evicts all pods at once, unless a budget sets its pace."""
         if not self._services:
             return {}

@@ -9,7 +9,7 @@ The caches are bounded and serve the whole process, since objects are decoded wh
 
 from collections.abc import Hashable
 from functools import cache, lru_cache
-from typing import TypeVar, cast
+from typing import cast
 
 import msgspec
 from msgspec.structs import fields, force_setattr, replace
@@ -24,8 +24,6 @@ from dra_scheduling.model.pods import Container, ContainerImage, Node, Pod, PodS
 from dra_scheduling.model.slices import Device, DeviceAttribute, ResourceSlice
 from dra_scheduling.model.volume_sources import Volume
 from dra_scheduling.model.workloads import PodTemplate
-
-T = TypeVar("T")
 
 KEPT = 16_384
 """So many attributes and images are known at a time; where more are in use, some are held more than once."""
@@ -47,7 +45,7 @@ class _RecentParts:
         self._parts: dict[tuple[Hashable, bytes], object] = {}
         self._bytes = 0
 
-    def like(self, name: Hashable, part: T) -> T:
+    def like[T](self, name: Hashable, part: T) -> T:
         """Return an equal part that was seen under that name, or else this one. A name stands for one type."""
         try:
             key = (name, _content(part))

@@ -3,7 +3,6 @@
 import os
 from collections import Counter
 from random import Random
-from typing import TypeVar
 
 import pytest
 from msgspec.structs import replace
@@ -19,7 +18,6 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.wire import KubernetesObject
 
-T = TypeVar("T")
 CPUS = 4
 FLAPPING = {"PodGroup", "Queue", "PodDisruptionBudget", "Node"}
 
@@ -60,7 +58,7 @@ class History:
         self.world = VictimWorld([one for one in objects if not isinstance(one, Pod)])
         self.occupants = Occupants(self.world.scheduler.cluster)
 
-    def all_of(self, kind: type[T]) -> list[T]:
+    def all_of[T](self, kind: type[T]) -> list[T]:
         return [one for one in self.world.objects if isinstance(one, kind)]
 
     def pods(self) -> dict[str, Pod]:

@@ -5,12 +5,11 @@ import threading
 import time
 from collections.abc import Callable
 from functools import partial
-from typing import Self, TypeVar
+from typing import Self
 
 from dra_controlplane.client import ApiClient, ApiError, Json
 from dra_controlplane.waiting import PATIENCE
 
-Answer = TypeVar("Answer")
 Change = Callable[[str, Json], None]
 
 PODS = "v1/pods"
@@ -70,7 +69,7 @@ class Mirror:
             for kind, events in self._history.items():
                 self._history[kind] = [one for one in events if one[1]["metadata"].get("namespace") != namespace]
 
-    def until(self, question: Callable[[], Answer | None], what: str, *, seconds: float = PATIENCE) -> Answer:
+    def until[Answer](self, question: Callable[[], Answer | None], what: str, *, seconds: float = PATIENCE) -> Answer:
         """The first answer that is true in itself, asked for at every event.
 
         Raises:

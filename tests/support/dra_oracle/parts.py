@@ -3,9 +3,6 @@
 import random
 from collections.abc import Collection, Sequence
 from enum import StrEnum
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
 class Part(StrEnum):
@@ -65,17 +62,17 @@ class Dice:
         """Whether something happens that belongs to no part."""
         return self.random.random() < chance
 
-    def one_of(self, options: Sequence[T]) -> T:
+    def one_of[T](self, options: Sequence[T]) -> T:
         """One of these."""
         return self.random.choice(options)
 
-    def some_of(self, options: Sequence[T], most: int) -> list[T]:
+    def some_of[T](self, options: Sequence[T], most: int) -> list[T]:
         """At least one and at most `most` of these, in their order."""
         count = self.random.randint(1, min(most, len(options)))
         chosen = set(self.random.sample(range(len(options)), count))
         return [option for number, option in enumerate(options) if number in chosen]
 
-    def shuffled(self, items: Sequence[T]) -> list[T]:
+    def shuffled[T](self, items: Sequence[T]) -> list[T]:
         """The same items in another order."""
         return self.random.sample(items, len(items))
 

@@ -13,7 +13,7 @@ from collections.abc import AsyncGenerator, Callable, Coroutine, Iterator
 from contextlib import ExitStack, contextmanager
 from contextvars import Context, copy_context
 from heapq import heappop, heappush
-from typing import Any, TypeVar
+from typing import Any
 
 from dra_operator.host import HOST, OperatorHost
 
@@ -24,8 +24,6 @@ MOST_AT_ONCE = 1_000_000
 TIMER_SLACK = 0.0001
 """A process's timers are so late. On time, rounding would let a task wake just before its time, again and again."""
 CLEAN_UP_ROUNDS = 1_000
-
-Result = TypeVar("Result")
 
 
 class StandstillError(AssertionError):
@@ -151,7 +149,7 @@ class VirtualLoop(_Loop):
         else:
             self._errors.append(context.get("exception") or RuntimeError(context["message"]))
 
-    def run(self, job: Coroutine[Any, Any, Result]) -> Result:
+    def run[Result](self, job: Coroutine[Any, Any, Result]) -> Result:
         """Return what the job returns. Whatever else still runs then is cancelled, in every process."""
         # Parts of the operator that the job starts itself measure their pauses by this clock too.
         host, context = OperatorHost(), copy_context()

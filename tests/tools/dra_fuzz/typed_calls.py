@@ -1,13 +1,11 @@
 """Bytes as choices among CEL's functions and extreme arguments, so that every input gets past the type checker."""
 
 from collections.abc import Iterator, Sequence
-from typing import TypeVar
 
 from kube_cel import types
 from kube_cel.functions.signatures import Signature, signatures
 from kube_cel.types import Kind
 
-T = TypeVar("T")
 DEPTH = 3
 TEXTS = (
     *(
@@ -94,7 +92,7 @@ class Choices:
         value = self._call(*self._pick(CALLS), DEPTH)
         return self._pick(("dyn({0}) == dyn({0})", "'%s'.format([dyn({0})]) != ''", "dyn({0})")).format(value)
 
-    def _pick(self, among: Sequence[T]) -> T:
+    def _pick[T](self, among: Sequence[T]) -> T:
         return among[(next(self._bytes, 0) + 256 * next(self._bytes, 0)) % len(among)]
 
     def _call(self, name: str, form: Signature, depth: int) -> str:

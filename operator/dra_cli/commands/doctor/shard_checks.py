@@ -1,7 +1,7 @@
 """Whether shards divide the cluster: nothing is in two of them, nothing in none, and no job is torn between them."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple, TypeVar, get_args
+from typing import NamedTuple, get_args
 
 from dra_cli.commands.check.podgroups import cluster_with_jobs
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
@@ -24,7 +24,6 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
 from dra_scheduling.wire import KubernetesObject
 
-K = TypeVar("K", bound=KubernetesObject)
 KINDS: tuple[type[KubernetesObject], ...] = (
     Node,
     Pod,
@@ -42,7 +41,7 @@ class _Division(NamedTuple):
     objects: Sequence[KubernetesObject]
     scope: ShardScope
 
-    def of(self, kind: type[K]) -> list[K]:
+    def of[K: KubernetesObject](self, kind: type[K]) -> list[K]:
         return [one for one in self.objects if isinstance(one, kind)]
 
     def shards(self, kind: type[Node | Queue | NodeClaim]) -> dict[str, str]:

@@ -5,7 +5,6 @@ import unicodedata
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from math import ceil, inf
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -37,7 +36,6 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.devices.mig_profiles import CARD_PARTS, parts_named
 from dra_scheduling.model.crds.podgroups import PREEMPTIBILITIES
 
-T = TypeVar("T")
 SharesPerGpu = Sequence[tuple[str, int]]
 """How many of `shard` or `mps` make a GPU, or one of a type as in `shard:l40`. No output of `sacct` has that."""
 _MOMENTS = (JobField.SUBMIT, JobField.ELIGIBLE, JobField.START, JobField.END, JobField.UPDATED)
@@ -315,7 +313,7 @@ class _RowReader:
     def _is_unset(self, field: JobField) -> bool:
         return field in self._row.cells and self._text(field).lower() in NOTHING
 
-    def _read(self, field: JobField, read: Callable[[JobField, str], T]) -> T:
+    def _read[T](self, field: JobField, read: Callable[[JobField, str], T]) -> T:
         text = self._text(field)
         try:
             if len(text) > _LONGEST_CELL and field not in _LISTS:
@@ -324,7 +322,7 @@ class _RowReader:
         except CellError as error:
             raise _RowError(field, str(error)) from error
 
-    def _optional(
+    def _optional[T](
         self, field: JobField, read: Callable[[JobField, str], T], nothing: frozenset[str] = NOTHING
     ) -> T | None:
         return None if self._text(field).lower() in nothing else self._read(field, read)

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import islice
-from typing import NamedTuple, TypeVar, get_args
+from typing import NamedTuple, get_args
 
 from dra_scheduling.basics.mappings import exchange, move_member, remove_member
 from dra_scheduling.jobs.families.built_in import JOB, pods_at_start
@@ -28,7 +28,6 @@ from dra_scheduling.model.workloads import BatchJob, OwnerObject, PodTemplate
 from dra_scheduling.nodeclaims.termination import is_tied_to_node
 from dra_scheduling.wire import KubernetesObject, read, read_as
 
-K = TypeVar("K", bound=KubernetesObject)
 Kind = type[KubernetesObject]
 AnyPodGroup = VolcanoPodGroup | CoschedulingPodGroup | PodGroup | KubernetesPodGroup
 GROUP_KINDS: Mapping[str, Kind] = {
@@ -203,12 +202,12 @@ class JobParts:
         joined = self._children[after] if after and after != before else ()
         return [*filter(None, (before, after)), *islice(joined, 2)]
 
-    def of(self, name: JobName, kind: type[K]) -> list[K]:
+    def of[K: KubernetesObject](self, name: JobName, kind: type[K]) -> list[K]:
         """Return a job's objects of one kind, the oldest first."""
         found = (one for one in self.by_job.get(name, {}).values() if isinstance(one, kind))
         return sorted(found, key=lambda one: (one.metadata.creation_timestamp, one.metadata.name))
 
-    def find(self, kind: type[K], namespace: str, name: str) -> K | None:
+    def find[K: KubernetesObject](self, kind: type[K], namespace: str, name: str) -> K | None:
         """Return one object."""
         found = self._objects[kind].get(ObjectKey(namespace, name))
         return found if isinstance(found, kind) else None

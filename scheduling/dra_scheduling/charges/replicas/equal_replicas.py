@@ -11,7 +11,6 @@ from collections.abc import Callable, Collection, Container, Iterable, Iterator,
 from functools import partial
 from itertools import chain
 from operator import attrgetter
-from typing import TypeVar
 
 from dra_scheduling.basics.mappings import discard_member, exchange, grouped, grouped_by, move_member
 from dra_scheduling.charges.replicas.replica_quota import Needs, PlacedReplica, ReplicaQuota
@@ -19,7 +18,6 @@ from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
-Part = TypeVar("Part")
 _Kind = tuple[ServiceKey | None, frozenset[object]]
 """Equal replicas have the same service and the same needs."""
 
@@ -70,7 +68,7 @@ class EqualReplicas:
         """Return the exchangeable replicas that these pods belong to, each once."""
         return list({one.pods[0]: one for one in map(self.exchangeable.get, pods) if one}.values())
 
-    def beyond_spares(
+    def beyond_spares[Part](
         self,
         parts: Mapping[Part, Sequence[Pod]],
         safe: Collection[ObjectKey],

@@ -6,7 +6,7 @@ nodes that take the pod, so that the score of one node depends on the others. No
 """
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import NamedTuple, Protocol, TypeVar
+from typing import NamedTuple, Protocol
 
 import msgspec
 from msgspec.structs import replace
@@ -15,7 +15,6 @@ from dra_scheduling.basics.scoring import DEVICE_WASTE, StorageFit, scoring_name
 from dra_scheduling.fit.scoring import terms
 from dra_scheduling.fit.scoring.terms import MOST, FeasibleNode, Term
 
-Tier = TypeVar("Tier")
 Score = tuple[int, ...]
 """What the terms of a profile say of a node, one number a term."""
 DomainPoints = tuple[int, int]
@@ -170,7 +169,7 @@ class Tiers(msgspec.Struct, frozen=True):
         own, default = points
         return self.with_tiers(key, -own, -default)
 
-    def with_tiers(self, tiers: Sequence[Tier], own: Tier, default: Tier) -> tuple[Tier, ...]:
+    def with_tiers[Tier](self, tiers: Sequence[Tier], own: Tier, default: Tier) -> tuple[Tier, ...]:
         """Return the values or the names of the tiers, with those for `DomainPoints` in their places."""
         first, second = self.before_rules, len(tiers) - self.after_defaults
         return (*tiers[:first], own, *tiers[first:second], default, *tiers[second:])

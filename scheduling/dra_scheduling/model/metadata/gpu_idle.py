@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from dra_scheduling.model.metadata.timestamps import moment_of
 from dra_scheduling.model.pods import GPU_IDLE, Pod, PodCondition
 
 PROOF_SECONDS = 900.0
@@ -83,9 +84,4 @@ def differs_only_in_proof(before: Pod, pod: Pod) -> bool:
 
 
 def _seconds(time: str) -> float:
-    """Return the seconds of RFC 3339 text, else 0. The binder reads this module too, and sees no `basics`."""
-    try:
-        parsed = datetime.fromisoformat(time)
-    except ValueError:
-        return 0.0
-    return parsed.timestamp() if parsed.tzinfo and "T24" not in time else 0.0  # Python reads 24:00, and Go does not
+    return moment.timestamp() if (moment := moment_of(time)) else 0.0

@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, 
 from functools import cached_property
 from itertools import islice
 from operator import attrgetter
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from dra_scheduling.allocation.search_budget import never
 from dra_scheduling.basics.mappings import summed
@@ -42,7 +42,6 @@ MANY_NODES = 256
 BARREN = Refusal(reason="NoVictims", message="no idle device and no allowed victim", wake=ClusterEvent.ROOM, found=-1)
 CLOSED = Refusal(reason="NoVictims", message="affinity or spread rules it out", wake=ClusterEvent.DOMAINS, found=-1)
 Domain = Collection[str]
-Answer = TypeVar("Answer")
 GainOf = Callable[[Occupant], Mapping[str, int]]
 _gain: GainOf = attrgetter("gain")
 Part = tuple[Cost, list[Occupant]]
@@ -287,7 +286,7 @@ class Candidates:
         full = set(nodes).difference(SpareDevices(occupants).nodes())
         return {node for node in full if self._tiers.keys().isdisjoint([one.attributes for one in occupants.on[node]])}
 
-    def _once(self, node: str, question: Hashable, answer: Callable[[Domain], Answer]) -> Answer:
+    def _once[Answer](self, node: str, question: Hashable, answer: Callable[[Domain], Answer]) -> Answer:
         """Return the answer for a node, which is kept for this moment while its own pods keep their tiers.
 
         The other tables are lost whenever a tier changes anywhere, as it often does from one job to the next.

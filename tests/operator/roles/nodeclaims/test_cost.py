@@ -5,7 +5,6 @@ import sys
 from collections.abc import AsyncIterator, Iterable, Iterator
 from contextlib import asynccontextmanager
 from types import FrameType
-from typing import TypeVar
 
 from dra_apiserver.client import MemoryApi
 from dra_builders.values import devices, pool, resource_slice
@@ -24,7 +23,6 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import KubernetesObject
 
-T = TypeVar("T", bound=Value)
 SECONDS = 60.0
 SINCE = "2999-01-01T00:00:00Z"
 """A future that no deadline is over in."""
@@ -41,11 +39,11 @@ class CountingCache(Cache):
         super().__init__()
         self.looks = 0
 
-    def get(self, kind: type[T], key: ObjectKey) -> T | None:
+    def get[T: Value](self, kind: type[T], key: ObjectKey) -> T | None:
         self.looks += 1
         return super().get(kind, key)
 
-    def of_kind(self, kind: type[T]) -> Iterator[T]:
+    def of_kind[T: Value](self, kind: type[T]) -> Iterator[T]:
         for value in super().of_kind(kind):
             self.looks += 1
             yield value
