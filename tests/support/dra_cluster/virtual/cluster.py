@@ -11,7 +11,7 @@ from dra_apiserver.memory_client import MemoryClient
 from dra_apiserver.object_store import StoredChange, copied
 from dra_apiserver.server import MemoryServer
 from dra_cluster.cluster import Cluster
-from dra_cluster.mirror import KINDS, Answer, Mirror
+from dra_cluster.mirror import KINDS, Mirror
 from dra_cluster.virtual.network import VirtualProxy
 from dra_cluster.virtual.operators import VirtualOperators
 from dra_cluster.witness import Witness
@@ -51,7 +51,7 @@ class MemoryMirror(Mirror):
         super().__init__(api)
         server.store.listeners.append(self._stored)
 
-    def until(self, question: Callable[[], Answer | None], what: str, *, seconds: float = PATIENCE) -> Answer:
+    def until[Answer](self, question: Callable[[], Answer | None], what: str, *, seconds: float = PATIENCE) -> Answer:
         return wait_until(question, what, seconds=seconds)
 
     def catch_up(self, namespace: str) -> None:
