@@ -12,13 +12,6 @@ validation:
   absolute_links: warn
   unrecognized_links: warn
   anchors: warn
-# Pages that have moved. Each only says where its sections are now.
-not_in_nav: |
-  operate/opt-in.md
-  operate/kube-scheduler.md
-  operate/sole-scheduler.md
-  use/queue-edits.md
-  use/placement.md
 
 nav:
   - index.md

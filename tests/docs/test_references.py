@@ -9,11 +9,10 @@ import pytest
 
 from dra_checkout import FOLDERS, project_files
 from dra_cli.reports.explain.remedies import POD_REMEDIES, REMEDIES
-from dra_docs import MANUAL, MOVED, PAGES, ROOT, anchors, code_spans, prose, text_of
+from dra_docs import MANUAL, PAGES, ROOT, anchors, code_spans, prose, text_of
 from dra_operator.settings import SETTINGS
 
 LIBRARY = ROOT / "scheduling/dra_scheduling"
-RELEASED_LINKS = ROOT / "tests/docs/released_links.txt"
 PRODUCT = ("scheduling", "binder", "operator")
 LINK = re.compile(r"\]\(([^)#\s]*)(#[^)\s]+)?\)")
 REASON = re.compile(r'(?:reason=|_refusal\(|_waiting\()"([A-Z][A-Za-z]+)"')
@@ -74,7 +73,7 @@ def reasons() -> Iterator[str]:
     yield from (*REMEDIES, *POD_REMEDIES)
 
 
-@pytest.mark.parametrize("name", [*PAGES, *MOVED, "CHANGELOG.md"])
+@pytest.mark.parametrize("name", [*PAGES, "CHANGELOG.md"])
 def test_every_link_leads_somewhere(name: str) -> None:
     page = ROOT / name
     links = [(page.parent / to if to else page, anchor) for to, anchor in LINK.findall(prose(name)) if "://" not in to]
@@ -124,7 +123,7 @@ def test_no_image_or_wheel_has_a_version_that_a_release_would_outdate() -> None:
 
 
 def test_every_page_that_the_code_names_exists() -> None:
-    sources = (path for path in files() if path.suffix in {".py", ".yaml", ".yml", ".txt"} and path != RELEASED_LINKS)
+    sources = (path for path in files() if path.suffix in {".py", ".yaml", ".yml", ".txt"})
     named = {
         name for path in sources for name in re.findall(r"\bdocs/\w+/[\w-]+\.md", path.read_text(errors="replace"))
     }
@@ -132,18 +131,12 @@ def test_every_page_that_the_code_names_exists() -> None:
     assert named - set(MANUAL) == set()
 
 
-def test_every_link_that_a_release_has_given_out_still_leads_somewhere() -> None:
-    links = [line for line in RELEASED_LINKS.read_text().splitlines() if not line.startswith("#")]
-
-    assert [link for link in links if not leads_somewhere(link)] == []
-
-
-def test_every_section_that_the_product_names_is_listed_as_released() -> None:
+def test_every_section_that_the_product_names_exists() -> None:
     sources = (path for path in files() if path.relative_to(ROOT).parts[0] in {*PRODUCT, "crds", "manifests"})
     texts = (path.read_text() for path in sources if path.suffix in {".py", ".yaml", ".txt", ".html"})
     named = {link for text in texts for link in re.findall(r"\bdocs/\w+/[\w-]+\.md#[\w-]+", text)}
 
-    assert named - set(RELEASED_LINKS.read_text().splitlines()) == set()
+    assert [link for link in named if not leads_somewhere(link)] == []
 
 
 def test_every_reason_why_a_pod_waits_has_a_remedy() -> None:

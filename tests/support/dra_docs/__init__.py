@@ -4,10 +4,7 @@ import re
 
 from dra_checkout import ROOT, project_files
 
-_IN_DOCS = tuple(path.relative_to(ROOT).as_posix() for path in project_files(ROOT / "docs", "*.md"))
-# Pages that only say where their sections are now.
-MOVED = tuple(page for page in _IN_DOCS if (ROOT / page).read_text().startswith("# Moved: "))
-MANUAL = tuple(page for page in _IN_DOCS if page not in MOVED)
+MANUAL = tuple(path.relative_to(ROOT).as_posix() for path in project_files(ROOT / "docs", "*.md"))
 PAGES = (
     "README.md",
     "CONTRIBUTING.md",
@@ -47,9 +44,9 @@ def saved_files(page: str) -> dict[str, str]:
 
 
 def anchors(page: str) -> set[str]:
-    """Return what may follow `#` in a link to the page: its headings, and the former ones that it keeps."""
+    """Return what may follow `#` in a link to the page: its headings."""
     headings = re.findall(r"^#+ (.+)$", prose(page), re.MULTILINE)
-    kept = re.findall(r'<a id="([^"]+)"></a>', re.sub(r"`[^`]+`", "", prose(page)))
+    kept = re.findall(r'<a id="([^"]+)"></a>', prose(page))
     return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings} | set(kept)
 
 

@@ -362,7 +362,7 @@ evictions:
   Stale: "[Lost members](../use/failures.md#when-a-gang-cannot-be-completed)"
   NeverReady: "[Unready gangs](../use/gangs.md#free-the-gpus-of-a-gang-that-never-gets-ready)"
   NeverStarted: "[Unstarted pods](gpu-health-rules.md#pods-that-kubelet-does-not-start)"
-  GangMoved: "[Repairs](../use/failures.md#repairs)"
+  GangMoved: "[Repairs](../use/failures.md#when-a-gang-loses-a-member)"
   DeviceFault: "[Faults](../use/failures.md#evict-pods-from-faulty-devices)"
   Collision: "[Collisions](../operate/other-schedulers.md#resolve-a-collision)"
   QueueDrained: "[Pauses](queue-rules.md#pausing-a-queue)"

@@ -17,7 +17,7 @@ _PROGRAM = re.compile(r"(^|/)descheduler([:@]|$)")
 _SPREADING = {"RemoveDuplicates": "namespaces", "LowNodeUtilization": "evictableNamespaces"}
 """The plugins that undo packing, each with its argument that leaves namespaces out."""
 _SELECTORS = ("labelSelector", "namespaceLabelSelector")
-_PAGE = "(docs/operate/troubleshooting.md#the-descheduler)"
+_PAGE = "(docs/operate/troubleshooting.md#stop-the-descheduler-from-evicting-pods)"
 
 
 class _PluginConfig(Value, frozen=True):
