@@ -5,7 +5,7 @@ from contextlib import suppress
 from functools import partial
 
 from dra_access.errors import NoAccessError
-from dra_kube.api import JSON, MERGE_PATCH, Api
+from dra_kube.api import JSON, MERGE_PATCH, Api, list_pages
 from dra_kube.errors import ApiError, ConflictError, MissingError, ThrottledError, UnclearError
 from dra_kube.retry import Backoff, RetryPolicy, retry
 from dra_operator.api.client import HttpApi
@@ -14,7 +14,6 @@ from dra_operator.api.object_requests import decoded, get_or_none
 from dra_operator.api_resources import NODE_CLAIMS, NODES
 from dra_operator.logs import configure, log
 from dra_operator.settings import Settings
-from dra_operator.watch.freshness import list_pages
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims.leftover_marks import unmarking_patch

@@ -4,9 +4,10 @@ import asyncio
 from collections.abc import Callable, Hashable
 from http import HTTPStatus
 from typing import Any
+from urllib.parse import parse_qsl
 
-from dra_cli.sources.live_cluster import PAGE, LiveCluster
-from dra_kube.api import JSON, Json
+from dra_cli.sources.live_cluster import LiveCluster
+from dra_kube.api import JSON, Json, list_pages
 from dra_kube.errors import error_of, or_none
 from dra_scheduling.wire import KubernetesObject
 
@@ -60,22 +61,18 @@ class ExaminedCluster:
         """Return the object, None if there is none."""
         return await or_none(self.request("GET", path))
 
-    async def items(self, path: str, **selectors: str) -> list[Json]:
-        """Return the objects of a collection."""
-        found: list[Json] = []
-        parameters = {"limit": str(PAGE), **selectors}
-        while True:
-            page = await self._answer("GET", path, None, **parameters)
-            found += page.get("items") or ()
-            parameters["continue"] = page.get("metadata", {}).get("continue", "")
-            if not parameters["continue"]:
-                return found
+    async def items(self, path: str, *, fields: str = "", labels: str = "") -> list[Json]:
+        """Return the objects of a collection, or those of these selectors."""
+        return [item async for page in list_pages(self, path, JSON, fields, labels) for item in page.get("items") or ()]
 
     async def text(self, path: str) -> str:
         """Return an answer that is not JSON."""
         return str(await self._answer("GET", path, None))
 
     async def _answer(self, method: str, path: str, body: Json | None, **parameters: str) -> Any:  # noqa: ANN401  JSON or text
+        # An error names the path without its query.
+        path, _, query = path.partition("?")
+        parameters |= parse_qsl(query)
         status, answer = await asyncio.to_thread(self.live.request, method, path, body, **parameters)
         if status >= HTTPStatus.BAD_REQUEST:
             raise error_of(f"{method.lower()} {path}", status, answer if isinstance(answer, dict) else {}, {})

@@ -47,9 +47,9 @@ async def release_in(cluster: ExaminedCluster, namespace: str) -> HelmRelease | 
     None if the chart is applied without a release, as Argo CD does. Raises `ApiError`.
     """
     ours = f"{PART_OF}={PROJECT}"
-    if release := next(filter(None, map(release_of, await cluster.items(_DEPLOYMENTS, labelSelector=ours))), None):
+    if release := next(filter(None, map(release_of, await cluster.items(_DEPLOYMENTS, labels=ours))), None):
         return release
-    definitions = await cluster.items(_DEFINITIONS, labelSelector=ours)
+    definitions = await cluster.items(_DEFINITIONS, labels=ours)
     if charted := [one for one in definitions if _KEPT in (one["metadata"].get("annotations") or {})]:
         return next(filter(None, map(release_of, charted)), None)
     return HelmRelease(PROJECT, namespace)

@@ -108,7 +108,7 @@ async def installation_in(cluster: ExaminedCluster, namespace: str | None, *, is
 async def _deployments(cluster: ExaminedCluster, namespace: str | None) -> list[Json]:
     path = f"/apis/apps/v1/namespaces/{namespace}/deployments" if namespace else "/apis/apps/v1/deployments"
     try:
-        return await cluster.items(path, labelSelector=f"{PART_OF}={PROJECT},{NOT_THE_VIEW}")
+        return await cluster.items(path, labels=f"{PART_OF}={PROJECT},{NOT_THE_VIEW}")
     except ApiError as error:
         if namespace or error.code != HTTPStatus.FORBIDDEN:
             raise

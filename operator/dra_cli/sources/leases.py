@@ -18,7 +18,7 @@ async def has_scheduler(live: LiveCluster, shard: str) -> bool:
     """Whether a scheduler of the whole cluster or of this shard may be at work, in any namespace. Raises `ApiError`."""
     cluster = ExaminedCluster(live)
     for name in map(lease_name, (Role.SCHEDULER, f"{Role.SCHEDULER}-{shard}")):
-        for lease in await cluster.items("/apis/coordination.k8s.io/v1/leases", fieldSelector=f"metadata.name={name}"):
+        for lease in await cluster.items("/apis/coordination.k8s.io/v1/leases", fields=f"metadata.name={name}"):
             if await live_holder(cluster, lease["metadata"]["namespace"], name):
                 return True
     found = await installation_in(cluster, None, is_expected=True)

@@ -18,6 +18,7 @@ from dra_access.blocking import RouteAdapter
 from dra_access.connection import Credentials, connect
 from dra_access.errors import NoAccessError
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_kube.api import PAGE
 from dra_scheduling.basics.server_versions import ServerVersion, version_in
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -29,7 +30,6 @@ from dra_scheduling.model.kinds import KIND_OF, REGISTRY, ApiKind
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, read
 
-PAGE = 500
 FORBIDDEN, NOT_FOUND = 403, 404
 REQUEST_SECONDS = (10, 70)
 """To connect, and to hear nothing; the server gives up on a list after a minute."""

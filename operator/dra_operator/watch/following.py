@@ -5,8 +5,7 @@ from collections.abc import AsyncGenerator, AsyncIterator
 from typing import Protocol
 from urllib.parse import quote
 
-from dra_kube.api import JSON, Api, Json
-from dra_operator.watch.freshness import list_pages
+from dra_kube.api import JSON, Api, Json, list_pages
 
 RECONNECT_SECONDS = 1.0
 CAUGHT_UP_SECONDS = 30.0

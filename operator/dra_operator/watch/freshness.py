@@ -5,10 +5,9 @@ may be older than what it has.
 """
 
 import asyncio
-from collections.abc import AsyncGenerator, AsyncIterator, Callable
-from urllib.parse import quote
+from collections.abc import AsyncIterator, Callable
 
-from dra_kube.api import JSON, Api, Json
+from dra_kube.api import JSON, Api, Json, list_pages
 from dra_kube.errors import MissingError
 from dra_kube.resources import Kind, Resource
 from dra_operator.api.object_requests import get_or_none
@@ -19,7 +18,6 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import InvalidObjectError, read_as
 
 NAMES_ONLY = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
-PAGE = 500
 AT_ONCE = 4
 """So many lists are under way, no two of them the same; whoever waits for the same one in the meantime shares it."""
 BEHIND_SECONDS = 0.5
@@ -100,21 +98,6 @@ async def list_metadata(api: Api, resource: Resource, selector: str = "", labels
     async for page in list_pages(api, resource.path, NAMES_ONLY, selector, labels):
         for item in page.get("items") or ():
             yield item
-
-
-async def list_pages(
-    api: Api, collection: str, accept: str, selector: str = "", labels: str = ""
-) -> AsyncGenerator[Json]:
-    """Yield the pages of a list. Raises `ApiError`."""
-    path = f"{collection}?limit={PAGE}" + (f"&fieldSelector={quote(selector)}" if selector else "")
-    path += f"&labelSelector={quote(labels)}" if labels else ""
-    token = ""
-    while True:
-        page = await api.request("GET", path + (f"&continue={quote(token)}" if token else ""), accept=accept)
-        yield page
-        token = (page.get("metadata") or {}).get("continue") or ""
-        if not token:
-            return
 
 
 def on_node(name: str) -> str:

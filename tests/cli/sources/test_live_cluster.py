@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
 from types import SimpleNamespace
+from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
@@ -16,11 +17,13 @@ from dra_cases.command import dra
 from dra_cases.waiting_pods import waiting_pod
 from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
 from dra_controlplane.client import ApiClient
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
+from dra_kube.errors import ApiError
 from dra_operator.api_resources import BY_PATH
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.kinds import REGISTRY
@@ -101,6 +104,17 @@ def test_everything_is_read_page_by_page_and_nothing_is_written(
         assert dra("dump").code == 0
     assert {method for method, _ in server.asked} == {"GET"}
     assert sum("/api/v1/nodes" in path for _, path in server.asked) == 3
+
+
+async def test_the_doctor_asks_for_each_page_with_its_selectors_and_names_a_refused_path(tmp_path: Path) -> None:
+    fields, labels = "metadata.name!=a,metadata.name!=b", "example.com/a!=b,!c"
+    with HttpFront(objects("every-node-says-why-not"), {"pods": 403}, page=2) as server:
+        cluster = ExaminedCluster(LiveCluster(None, str(server.kubeconfig(tmp_path))))
+        await cluster.items("/api/v1/nodes", fields=fields, labels=labels)
+        queries = [parse_qs(urlsplit(path).query) for _, path in server.asked]
+        with pytest.raises(ApiError, match=r"could not get /api/v1/pods \(403"):
+            await cluster.items("/api/v1/pods", labels=labels)
+    assert [(query["fieldSelector"], query["labelSelector"]) for query in queries] == [([fields], [labels])] * 3
 
 
 def test_a_dump_holds_no_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

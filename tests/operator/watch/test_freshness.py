@@ -73,7 +73,7 @@ async def test_only_what_is_asked_for_need_be_seen() -> None:
 
 @pytest.mark.parametrize("known", ["abc", "bc", "ab"])
 async def test_a_list_comes_in_pages_that_all_count(known: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("dra_operator.watch.freshness.PAGE", 2)
+    monkeypatch.setattr("dra_kube.api.PAGE", 2)
     server = Slow()
     server.is_open.set()
     for name in "abc":

@@ -6,7 +6,7 @@ from aiohttp import web
 
 from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.values import pod
-from dra_kube.api import Json
+from dra_kube.api import PAGE, Json
 from dra_kube.errors import ApiError
 from dra_operating.clock import ManualClock
 from dra_operating.http import access_to, ignore_lists, serving
@@ -15,7 +15,6 @@ from dra_operator.api.client import HttpApi
 from dra_operator.api.events import Recorder
 from dra_operator.api_resources import PODS
 from dra_operator.watch.cache import Cache
-from dra_operator.watch.freshness import PAGE
 from dra_operator.watch.intake import BadInput, Intake
 from dra_operator.watch.resync import MANY_OBJECTS, Audit
 from dra_operator.watch.watches import Watches

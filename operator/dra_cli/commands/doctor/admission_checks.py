@@ -136,7 +136,7 @@ async def check_tenants(cluster: ExaminedCluster, installation: Installation) ->
         return []
     labelling = f"label each team's namespace with {TENANT_LABEL}=QUEUE: docs/operate/tenants.md"
     if await cluster.find(TENANTS_BINDING) is not None:
-        namespaces = await cluster.items("/api/v1/namespaces", labelSelector=TENANT_LABEL)
+        namespaces = await cluster.items("/api/v1/namespaces", labels=TENANT_LABEL)
         named = {namespace["metadata"]["labels"][TENANT_LABEL] for namespace in namespaces}
         if open_to_all := tuple(team for team in teams if team not in named):
             message = f"no namespace's label names queue {some_of(open_to_all)}, so namespaces without one can use it"

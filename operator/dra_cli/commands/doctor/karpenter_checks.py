@@ -63,7 +63,7 @@ async def running_karpenter(cluster: ExaminedCluster) -> RunningKarpenter | None
         if "karpenter" in names and one["spec"].get("replicas", 1) and not is_ours(one):
             return await _of_deployment(cluster, one)
     path = "/apis/coordination.k8s.io/v1/leases"
-    for one in await cluster.items(path, fieldSelector=f"metadata.name={KARPENTER_LEASE}"):
+    for one in await cluster.items(path, fields=f"metadata.name={KARPENTER_LEASE}"):
         if await live_holder(cluster, one["metadata"]["namespace"], KARPENTER_LEASE):
             return RunningKarpenter(f"Lease {one['metadata']['namespace']}/{KARPENTER_LEASE}")
     return None

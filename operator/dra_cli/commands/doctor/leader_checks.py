@@ -42,7 +42,7 @@ async def _in_other_namespaces(cluster: ExaminedCluster) -> list[Diagnosis]:
     """Return whether schedulers lead side by side, since each has its Lease in another namespace."""
     name = lease_name(Role.SCHEDULER)
     try:
-        leases = await cluster.items("/apis/coordination.k8s.io/v1/leases", fieldSelector=f"metadata.name={name}")
+        leases = await cluster.items("/apis/coordination.k8s.io/v1/leases", fields=f"metadata.name={name}")
     except ApiError as error:
         if error.code != HTTPStatus.FORBIDDEN:
             raise

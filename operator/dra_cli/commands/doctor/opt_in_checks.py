@@ -31,7 +31,7 @@ async def check_opt_in(cluster: ExaminedCluster, installation: Installation) -> 
     """Return whether the new pods of labelled namespaces become ours, and whether the policy is as expected."""
     if not installation.is_expected:
         return []
-    listed = await cluster.items("/api/v1/namespaces", labelSelector=f"{OPT_IN_LABEL},{OPT_IN_LABEL}!=false")
+    listed = await cluster.items("/api/v1/namespaces", labels=f"{OPT_IN_LABEL},{OPT_IN_LABEL}!=false")
     labelled = {one.metadata.name: one for one in (read_as(Namespace, raw) for raw in listed)}
     opt_in = OptIn(labelled, installation.settings_of(Role.SCHEDULER).scheduler_name)
     trials = {name: Pod(ObjectMeta(namespace=name)) for name in sorted(labelled)}
@@ -61,7 +61,7 @@ async def awaits_scheduler(cluster: ExaminedCluster, terms: OptInTerms) -> bool:
     if binding is None or not (source := binding["spec"].get("paramRef")):
         return False
     path = f"/apis/discovery.k8s.io/v1/namespaces/{source.get('namespace', '')}/endpointslices"
-    slices = await cluster.items(path, labelSelector=f"kubernetes.io/service-name={GUESTS_POLICY}")
+    slices = await cluster.items(path, labels=f"kubernetes.io/service-name={GUESTS_POLICY}")
     endpoints = (endpoint for listed in slices for endpoint in listed.get("endpoints") or ())
     return not any(endpoint.get("conditions", {}).get("serving", True) for endpoint in endpoints)
 

@@ -43,7 +43,7 @@ async def check_stranded(cluster: ExaminedCluster, installation: Installation) -
         "{namespace}/{name}".format_map(pod["metadata"])
         for name in settings.scheduler_name - {KUBE_SCHEDULER_NAME}
         for pod in await cluster.items(
-            "/api/v1/pods", fieldSelector=f"spec.schedulerName={name},spec.nodeName=,status.phase=Pending"
+            "/api/v1/pods", fields=f"spec.schedulerName={name},spec.nodeName=,status.phase=Pending"
         )
     ]
     if not waiting or await leading_shards(cluster, settings.namespace):

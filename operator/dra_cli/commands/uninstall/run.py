@@ -67,7 +67,7 @@ async def _removable(cluster: ExaminedCluster, without: frozenset[str]) -> list[
     installed = [
         {**one, "apiVersion": version, "kind": kind}
         for version, kind, plural in INSTALLED
-        for one in await _items(cluster, _path(version, plural), labelSelector=f"{PART_OF}={PROJECT}")
+        for one in await _items(cluster, _path(version, plural), labels=f"{PART_OF}={PROJECT}")
         if kind != DEFINITION or not (other_owner(one) or owner_of(one["spec"]["group"]) in without)
     ]
     contents = [value for one in installed if one["kind"] == DEFINITION for value in await _objects_of(cluster, one)]
@@ -180,7 +180,7 @@ async def _has_release(cluster: ExaminedCluster, release: str, namespace: str) -
     """Whether Helm has a record of the release, which it keeps in Secrets or, by HELM_DRIVER, in ConfigMaps."""
     for plural in ("secrets", "configmaps"):
         path = f"/api/v1/namespaces/{quote(namespace, safe='')}/{plural}" if namespace else f"/api/v1/{plural}"
-        if await _items(cluster, path, labelSelector=f"owner=helm,name={release}"):
+        if await _items(cluster, path, labels=f"owner=helm,name={release}"):
             return True
     return False
 
@@ -192,7 +192,7 @@ async def _objects_of(cluster: ExaminedCluster, definition: Json) -> list[Json]:
     # The server starts its cache of a kind at the first request, and refuses a selector until that is ready. A CRD that
     # is deleted before may wait for the next resync of the server's own finalizer, five minutes later.
     if "deletionTimestamp" not in definition["metadata"]:
-        await _items(cluster, path, UNTIL_SERVED, fieldSelector="metadata.name=-")
+        await _items(cluster, path, UNTIL_SERVED, fields="metadata.name=-")
     return await _items(cluster, path)
 
 

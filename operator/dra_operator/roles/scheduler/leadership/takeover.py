@@ -21,7 +21,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from dra_kube.api import Json
+from dra_kube.api import Json, list_pages
 from dra_kube.errors import ApiError, ConflictError
 from dra_kube.resources import Kind, Resource
 from dra_kube.retry import UNTIL_DONE, Backoff, RetryPolicy, retry
@@ -33,7 +33,7 @@ from dra_operator.roles.scheduler.leadership.late_writes import announce, revoke
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.following import METADATA, WatchingApi
-from dra_operator.watch.freshness import NAMES_ONLY, list_pages
+from dra_operator.watch.freshness import NAMES_ONLY
 from dra_operator.watch.session import version_of
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.nodeclaims import NodeClaim

@@ -9,7 +9,7 @@ from http import HTTPStatus
 
 from msgspec.structs import replace
 
-from dra_kube.api import Api
+from dra_kube.api import Api, list_pages
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_operator.api.object_requests import decoded, delete_if_there, get_or_none
 from dra_operator.api_resources import QUEUE_VIEWS
@@ -17,7 +17,6 @@ from dra_operator.concurrency import run_all
 from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.roles.scheduler.samplers.queues import SECONDS_PER_READ
-from dra_operator.watch.freshness import list_pages
 from dra_operator.watch.workqueue import WorkQueue
 from dra_operator.watch.writer import Writer
 from dra_scheduling.cluster import Cluster

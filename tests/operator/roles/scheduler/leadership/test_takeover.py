@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from dra_apiserver.client import MemoryApi
 from dra_builders.values import pod
+from dra_kube.api import PAGE
 from dra_kube.errors import ThrottledError, error_of
 from dra_operating.loop import settle
 from dra_operating.objects import raw
@@ -14,7 +15,6 @@ from dra_operator.api_resources import PODS
 from dra_operator.roles.scheduler.leadership.takeover import REVOCATIONS, Takeover
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
-from dra_operator.watch.freshness import PAGE
 from dra_scheduling.wire import read
 
 NEWEST = 70
