@@ -10,6 +10,7 @@ from dra_scheduling.model.crds.bindrequests import FAILED, BindPromise, BindRequ
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_key
 from dra_scheduling.state.assignments import Assignment, Promise
+from dra_scheduling.state.migrations import is_stored_as
 
 
 class PlannedPlacement(msgspec.Struct, frozen=True):
@@ -33,9 +34,9 @@ class PlannedPlacement(msgspec.Struct, frozen=True):
         return self.seen.metadata.generation < request.metadata.generation
 
     def is_written_as(self, request: BindRequest | None) -> bool:
-        """Whether this is the promise that the BindRequest carries. One in an older recording does not say `firm`."""
+        """Whether this is the promise that the BindRequest carries."""
         terms, written = self.assignment.promise, request.spec.promise if request else None
-        return terms is not None and written in (terms, msgspec.structs.replace(terms, firm=None))
+        return terms is not None and is_stored_as(terms, written)
 
 
 class Plans:

@@ -13,10 +13,11 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.holds import COOLDOWN, GANG_NODE, Hold, HoldSet, HoldSetSpec, upgraded
+from dra_scheduling.model.crds.holds import COOLDOWN, GANG_NODE, Hold, HoldSet, HoldSetSpec
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.shards import INHERITED
 from dra_scheduling.state.hold_book import HoldBook
+from dra_scheduling.state.migrations import migrated_holds
 
 MOST_BYTES = 750_000
 """Half of what etcd takes of one object. The holds of ordinary pods have 1 to 2 kB each."""
@@ -40,7 +41,8 @@ class StoredHolds:
     def set_object(self, key: ObjectKey, value: HoldSet | None) -> ClusterEvent:
         """Take in a HoldSet, or with None its removal; return whom that could help."""
         node = key.name
-        holds = None if value is None else {one.key: replace(upgraded(one), node=node) for one in value.spec.holds}
+        stored = None if value is None else migrated_holds(value.spec.holds)
+        holds = None if stored is None else {hold.key: replace(hold, node=node) for hold in stored}
         before, after = exchange(self._seen, node, holds) or {}, holds or {}
         if self.is_writing:
             self._outdated.add(node)

@@ -6,6 +6,7 @@ import pytest
 
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.model.crds.holds import MOVE
 
 WORLDS = {
     "a head beside the worker": ({"a": "4m", "b": "4m"}, (1, 6), 1),
@@ -34,4 +35,4 @@ def test_every_order_of_sizes_and_node_names_gives_as_many_moves(name: str, by: 
             said = {"nodes": dict.fromkeys(names, node), "groups": {"g": {"min": len(order)}}, "pods": pods}
             world = VictimWorld(objects_of(said | {"quotas": {"default-queue": 24}}))
             world.run()
-            assert (len(world.victims), len(world.scheduler.state.moves)) == (moves, moves), (order, names)
+            assert (len(world.victims), len(world.cluster.holds.of_kind(MOVE))) == (moves, moves), (order, names)

@@ -9,6 +9,7 @@ from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.cycle.search_policy import STEPS_PER_SECOND
+from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.pods import Pod, PodCondition
 
 REPLICA = {"gpus": 1, "queue": "q", "replicaOf": "web", "is": "preemptible", "started": 60, "budget": "web"}
@@ -76,7 +77,7 @@ def test_the_room_is_given_up_if_the_replacement_never_gets_ready(restart: str) 
     world.step(10)
     world.run(1_900)
     assert (world.victims, world.requests) == (["r0"], {})
-    assert not world.scheduler.state.moves
+    assert not world.cluster.holds.of_kind(MOVE)
 
 
 def test_the_later_replica_stays_if_the_job_is_deleted(restart: str) -> None:
@@ -86,7 +87,7 @@ def test_the_later_replica_stays_if_the_job_is_deleted(restart: str) -> None:
     set_ready(world, "new", is_ready=True)
     world.step(10)
     assert world.victims == ["r0"]
-    assert not world.scheduler.state.moves
+    assert not world.cluster.holds.of_kind(MOVE)
 
 
 @pytest.mark.parametrize(("first", "victims"), [({}, ["r0"]), ({"runs": "b"}, [])], ids=["waits", "runs"])

@@ -56,8 +56,6 @@ class StaleState(Value, frozen=True):
     due: tuple[tuple[JobKey, float], ...] = ()
     changed: tuple[tuple[JobKey, float], ...] = ()
     since: tuple[tuple[JobKey, dict[str, float]], ...] = ()
-    completing: tuple[JobKey, ...] = ()
-    """Only read, from older recordings: `reached` has this now."""
     reached: tuple[tuple[JobKey, ReachedMinimums], ...] = ()
     held_back: tuple[tuple[JobKey, dict[str, float]], ...] = ()
     is_leading: bool = False
@@ -83,7 +81,7 @@ class StaleGangs(GangTimers):
         self._held_back = dict(state.held_back)
         """By gang and part, since when its owner holds back a replacement."""
         self._reached = cluster.reached_minimums
-        self._reached |= dict.fromkeys(state.completing, ReachedMinimums({"": 0}, ("",))) | dict(state.reached)
+        self._reached |= dict(state.reached)
         self._is_leading = state.is_leading
         self._touched_groups: set[JobKey] = set()
         cluster.jobs.watchers.append(partial(self.touch, is_regrouped=True))

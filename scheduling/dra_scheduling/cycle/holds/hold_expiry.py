@@ -7,7 +7,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.holds.held_moves import needless_moves
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.disruption.closed_nodes import keeps_place
-from dra_scheduling.model.crds.holds import QUOTA, Hold, upgraded
+from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Node, Pod
 
 
@@ -19,7 +19,7 @@ class HoldEnds(LoopPart):
         self._cluster, self._book, self._stored = cluster, cluster.holds, cluster.stored_holds
         if state is not None:
             self._book.lift(list(self._book))
-            self._book.put(*map(upgraded, state))
+            self._book.put(*state)
         self._stored.set_writing(is_writing=is_writing)
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> ClusterEvent:
@@ -45,8 +45,6 @@ class HoldEnds(LoopPart):
         if not self._stored.is_writing:
             self._stored.set_writing(is_writing=True)
             self._end_unusable(list(self._book))
-            # Releases before 0.8.0 keep these holds without their terms, so no review would end them.
-            self._book.end(*(one for one in self._book.of_kind(QUOTA) if one.quota is None))
 
     def advance(self, now: float) -> ClusterEvent:
         """End the holds whose time is up."""

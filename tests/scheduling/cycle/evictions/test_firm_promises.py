@@ -3,11 +3,11 @@
 import json
 
 import pytest
-from msgspec.structs import replace
 
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
+from dra_scheduling.cycle.recording.file_format import header_line, read_header
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.holds import MOVE, Hold
 from dra_scheduling.state.planned_placements import PlannedPlacement
@@ -97,7 +97,9 @@ def test_a_snapshot_keeps_what_a_new_leader_has_assumed():
 
 def test_the_snapshot_of_an_older_release_lists_its_firm_promises():
     world = waiting(is_firm=False)
-    world.resume(replace(world.scheduler.state, heirs=(world.requests["promised"].pod_uid,)))
+    header = json.loads(header_line(world.settings, world.scheduler.state))
+    header["state"]["heirs"] = [world.requests["promised"].pod_uid]
+    world.resume(read_header(json.dumps(header).encode()).state)
     assert started(world) == ["promised"]
 
 

@@ -42,7 +42,7 @@ def test_the_replacement_gets_the_place_although_it_comes_late(world: VictimWorl
     world.put(*objects_of({"pods": {"z": {resource: 2, "moves": True, "replaces": "l"}}}))
     world.run()
     assert world.placed == {"h": "b", "z": "a"}
-    assert not world.scheduler.state.moves
+    assert not world.cluster.holds.of_kind(MOVE)
 
 
 def test_without_a_replacement_the_place_is_free_again_in_time(world: VictimWorld) -> None:
@@ -55,7 +55,7 @@ def test_without_a_replacement_the_place_is_free_again_in_time(world: VictimWorl
 def test_the_place_is_free_at_once_if_the_victim_stays(world: VictimWorld) -> None:
     world.drop(Pod, "h")
     world.run()
-    assert not world.scheduler.state.moves
+    assert not world.cluster.holds.of_kind(MOVE)
 
 
 def test_the_place_is_free_for_the_very_next_search(world: VictimWorld, resource: str) -> None:
@@ -63,7 +63,7 @@ def test_the_place_is_free_for_the_very_next_search(world: VictimWorld, resource
     world.drop(Pod, "rival")
     world.put(*objects_of({"pods": {"again": {resource: 3}}}))
     assert [one.name for one in world.run()[0].victims] == ["l"]
-    assert len(world.scheduler.state.moves) == 1
+    assert len(world.cluster.holds.of_kind(MOVE)) == 1
 
 
 WEB = {"labels": {"app": "web"}}
@@ -146,9 +146,9 @@ def test_a_new_leader_finds_the_place_of_a_moved_pod_beside_a_reservation() -> N
     world.step(1_000)
     world.put(*objects_of({"pods": {"h": {"gpus": 3}}}))
     world.run()
-    cluster, moves = world.scheduler.cluster, world.scheduler.state.moves
+    cluster, moves = world.scheduler.cluster, world.cluster.holds.of_kind(MOVE)
     assert world.victims == ["l"]
     assert cluster.reservations.on("c")
     cluster.holds.end(*cluster.holds.of_kind(MOVE))
     HeldMoves(cluster).rebuild()
-    assert [one.place.node for one in world.scheduler.state.moves] == [one.place.node for one in moves] == ["a"]
+    assert [hold.node for hold in cluster.holds.of_kind(MOVE)] == [hold.node for hold in moves] == ["a"]
