@@ -55,8 +55,3 @@ def written_duration(seconds: float) -> str:
 def seconds_named(text: str) -> float | None:
     """Return the seconds of a duration that a user gave, as a plain number or in Go's notation. None for other text."""
     return duration_of(f"{text}s" if _NUMBER.fullmatch(text) else text)
-
-
-def doubling_pause(failures: int, first: float, longest: float) -> float:
-    """Return the pause after so many failures: `first` after one, and twice as long after each further one."""
-    return min(longest, first * 2.0 ** min(max(failures, 1) - 1, 30))

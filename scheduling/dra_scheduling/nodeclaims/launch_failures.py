@@ -10,8 +10,9 @@ A limit on replacements, in place of this back-off, would stop the good types to
 
 from collections.abc import Iterable
 
+from dra_scheduling.basics.pauses import doubling_pause
 from dra_scheduling.basics.refusals import in_short
-from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL, Expanded
 from dra_scheduling.model.conditions import Condition

@@ -11,7 +11,8 @@ process only begins again with the shortest deadline.
 from math import inf
 from typing import NamedTuple
 
-from dra_scheduling.basics.times import doubling_pause, seconds_of
+from dra_scheduling.basics.pauses import doubling_pause
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL

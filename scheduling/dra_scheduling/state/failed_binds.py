@@ -16,7 +16,7 @@ from operator import attrgetter, itemgetter
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import exchange, grouped_by, remove_member
-from dra_scheduling.basics.times import doubling_pause
+from dra_scheduling.basics.pauses import doubling_pause
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bind_faults import BindFault
 from dra_scheduling.model.ids import DeviceID, ObjectKey

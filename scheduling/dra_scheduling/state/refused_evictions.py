@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from dra_scheduling.basics.times import doubling_pause
+from dra_scheduling.basics.pauses import doubling_pause
 from dra_scheduling.model.base import Value
 
 FIRST_PAUSE = 10.0

@@ -10,8 +10,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec import field
 from msgspec.structs import replace
 
+from dra_scheduling.basics.pauses import doubling_pause
 from dra_scheduling.basics.refusals import ClusterEvent, in_short
-from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
