@@ -16,14 +16,15 @@ from dra_kube.api import JSON, Json
 from dra_kube.errors import UnclearError, error_of
 from dra_kube.resources import Target
 from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.api.connection_pool import ConnectionPool
 from dra_operator.api.credentials import Access
-from dra_operator.api.sessions import SEND_AGAIN, is_redirect, new_session
+from dra_operator.api.sessions import new_session
 from dra_operator.metrics import API_REQUESTS, counted
 
 CONNECTIONS = 64
-"""So many for writes, and as many for reads."""
+"""So many writes are under way at most, and as many reads. A watch has a connection besides these."""
 OWN_HEADERS = {"User-Agent": "dra-operator"}
+MAX_ANSWER_BYTES = 64 * 1024 * 1024
+"""The answer to a write is one object, and the API server takes none of more than 3 MiB."""
 REQUEST_SECONDS = 10.0
 LONGEST_SECONDS = 60.0
 """The API server's own limit."""
@@ -63,24 +64,32 @@ class Transport(Protocol):
 
 
 class SessionTransport:
-    """The `Transport` to a real server by aiohttp, which can carry every request."""
+    """The `Transport` to a real server. It never repeats a write that may have arrived."""
 
     def __init__(self, connection: Connection) -> None:
         self._origin = connection.origin
-        self._session = new_session(connection, limit=CONNECTIONS, headers=OWN_HEADERS)
+        timeout = aiohttp.ClientTimeout(sock_connect=CONNECT_SECONDS)
+        self._session = new_session(connection, limit=0, headers=OWN_HEADERS, timeout=timeout)
+        # Under aiohttp's one limit, slow lists could hold up writes, and closing would cancel the tasks that wait.
+        self._reads, self._writes = asyncio.Semaphore(CONNECTIONS), asyncio.Semaphore(CONNECTIONS)
 
     async def exchange(
         self, method: str, path: str, payload: bytes | None, headers: Mapping[str, str], seconds: float
     ) -> HttpAnswer:
         """Return the whole answer."""
-        url, timeout = self._origin + path, aiohttp.ClientTimeout(total=seconds, sock_connect=CONNECT_SECONDS)
-        async with self._session.request(method, url, data=payload, headers=headers, timeout=timeout) as response:
-            return HttpAnswer(response.status, await response.read(), response.headers)
+        is_read = method == "GET"
+        async with (
+            asyncio.timeout(seconds),
+            self._reads if is_read else self._writes,
+            self._open().request(method, self._origin + path, data=payload, headers=headers) as response,
+        ):
+            content = await (response.read() if is_read else _one_object(response.content))
+            return HttpAnswer(response.status, content, response.headers)
 
     async def stream(self, path: str, headers: Mapping[str, str], seconds: float) -> AsyncGenerator[HttpAnswer]:
         """Yield the answer to a GET piece by piece; a refusal is one piece."""
         timeout = aiohttp.ClientTimeout(total=seconds, sock_connect=CONNECT_SECONDS)
-        async with self._session.get(self._origin + path, headers=headers, timeout=timeout) as response:
+        async with self._open().get(self._origin + path, headers=headers, timeout=timeout) as response:
             if response.status >= HTTPStatus.BAD_REQUEST:
                 yield HttpAnswer(response.status, await response.read(), response.headers)
                 return
@@ -88,35 +97,22 @@ class SessionTransport:
                 yield HttpAnswer(response.status, chunk, response.headers)
 
     async def close(self) -> None:
-        """Close every connection."""
+        """Close every connection; requests fail from now on."""
         await self._session.close()
 
+    def _open(self) -> aiohttp.ClientSession:
+        if self._session.closed:
+            raise ConnectionError("the connections were closed")
+        return self._session
 
-class PoolTransport(SessionTransport):
-    """The `Transport` that sends writes by a `ConnectionPool` where that can. Lists are left to aiohttp, for gzip."""
 
-    def __init__(self, connection: Connection) -> None:
-        super().__init__(connection)
-        self._pool = ConnectionPool(connection, limit=CONNECTIONS, connect_seconds=CONNECT_SECONDS, headers=OWN_HEADERS)
-
-    async def exchange(
-        self, method: str, path: str, payload: bytes | None, headers: Mapping[str, str], seconds: float
-    ) -> HttpAnswer:
-        """Return the whole answer."""
-        if method == "GET" or not self._pool.can_send(path, headers):
-            return await super().exchange(method, path, payload, headers, seconds)
-        async with asyncio.timeout(seconds):
-            answer = HttpAnswer(*await self._pool.exchange(method, path, payload or b"", headers))
-            if not is_redirect(answer.status):
-                return answer
-            if answer.status in SEND_AGAIN:
-                return await super().exchange(method, path, payload, headers, seconds)
-        raise ConnectionError(f"the server answered a write with the redirect {answer.status}")
-
-    async def close(self) -> None:
-        """Close every connection."""
-        await self._pool.close()
-        await super().close()
+async def _one_object(body: aiohttp.StreamReader) -> bytes:
+    content = bytearray()
+    while not body.at_eof():
+        content += await body.readany()
+        if len(content) > MAX_ANSWER_BYTES:
+            raise ConnectionError("the server's answer is too long")
+    return bytes(content)
 
 
 class HttpApi:
@@ -124,7 +120,7 @@ class HttpApi:
 
     def __init__(self, access: Access | Connection | Transport) -> None:
         way = access.connection if isinstance(access, Access) else access
-        self._transport = way if isinstance(way, Transport) else PoolTransport(way)
+        self._transport = way if isinstance(way, Transport) else SessionTransport(way)
         self.learn: Callable[[Json], None] = lambda _: None
         """Called with the answer to every write that was no dry run."""
         self.sending_binding: Callable[[Json], AbstractContextManager[object]] = nullcontext

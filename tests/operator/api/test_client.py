@@ -8,7 +8,7 @@ from dra_kube.api import STRATEGIC_PATCH
 from dra_kube.errors import ApiError, ConflictError, ThrottledError, UnclearError
 from dra_operating.clock import ManualClock
 from dra_operating.http import access_to, serving
-from dra_operator.api.client import HttpApi, PoolTransport, SessionTransport
+from dra_operator.api.client import HttpApi
 
 
 class Server:
@@ -34,15 +34,10 @@ def server() -> Server:
     return Server()
 
 
-@pytest.fixture(params=[PoolTransport, SessionTransport])
-def kind(request: pytest.FixtureRequest) -> type[SessionTransport]:
-    return request.param
-
-
 @pytest.fixture
-async def api(server: Server, kind: type[SessionTransport]) -> AsyncIterator[HttpApi]:
+async def api(server: Server) -> AsyncIterator[HttpApi]:
     async with serving(server.answer) as url:
-        api = HttpApi(kind(access_to(url, ManualClock()).connection))
+        api = HttpApi(access_to(url, ManualClock()))
         yield api
         await api.close()
 
@@ -124,8 +119,8 @@ async def test_an_answer_that_is_not_json_is_quoted(api: HttpApi, server: Server
 
 
 @pytest.mark.parametrize("method", ["GET", "POST"])
-async def test_nobody_at_home_is_unclear_too(kind: type[SessionTransport], method: str) -> None:
-    api = HttpApi(kind(access_to("http://127.0.0.1:1", ManualClock()).connection))
+async def test_nobody_at_home_is_unclear_too(method: str) -> None:
+    api = HttpApi(access_to("http://127.0.0.1:1", ManualClock()))
 
     with pytest.raises(UnclearError):
         await api.request(method, "/api/v1/nodes")
@@ -134,7 +129,7 @@ async def test_nobody_at_home_is_unclear_too(kind: type[SessionTransport], metho
 
 
 @pytest.mark.parametrize("method", ["GET", "POST"])
-async def test_a_token_that_changed_is_used_from_then_on(kind: type[SessionTransport], method: str) -> None:
+async def test_a_token_that_changed_is_used_from_then_on(method: str) -> None:
     seen: list[str] = []
 
     async def answer(request: web.Request) -> web.StreamResponse:
@@ -144,7 +139,7 @@ async def test_a_token_that_changed_is_used_from_then_on(kind: type[SessionTrans
     tokens = ["first"]
     async with serving(answer) as url:
         access = access_to(url, ManualClock(), lambda: tokens[-1])
-        api = HttpApi(kind(access.connection))
+        api = HttpApi(access)
         await api.request(method, "/api/v1/nodes")
         tokens.append("second")
         await access.refresh()

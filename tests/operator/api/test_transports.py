@@ -1,4 +1,4 @@
-"""Both transports of the operator write to a server with TLS that answers byte for byte as a test says."""
+"""The operator's transport writes to a server with TLS that answers byte for byte as a test says."""
 
 import asyncio
 import re
@@ -12,14 +12,13 @@ from dra_access.connection import Connection
 from dra_access.entries import ClusterEntry, Context, UserEntry
 from dra_controlplane.certificates import Authority
 from dra_kube.errors import UnclearError
-from dra_operator.api import client, connection_pool, http_connection
-from dra_operator.api.client import HttpApi, PoolTransport, SessionTransport
+from dra_operator.api import client, sessions
+from dra_operator.api.client import HttpApi, SessionTransport
 
 PATH = "/api/v1/namespaces/a/pods/b"
 OK = b"HTTP/1.1 200 OK\r\n"
 CHUNKED = OK + b"Transfer-Encoding: chunked\r\n\r\n"
 LIMIT = 3
-only_the_pool = pytest.mark.parametrize("kind", [PoolTransport])
 
 
 def whole(body, head=OK):
@@ -73,15 +72,10 @@ async def server(authority):
         await asyncio.gather(*server.connections.values())
 
 
-@pytest.fixture(params=[PoolTransport, SessionTransport])
-def kind(request):
-    return request.param
-
-
 @pytest.fixture
-async def transport(kind, server, authority, monkeypatch):
+async def transport(server, authority, monkeypatch):
     monkeypatch.setattr(client, "CONNECTIONS", LIMIT)
-    transport = kind(connection_to(server.port, authority))
+    transport = SessionTransport(connection_to(server.port, authority))
     yield transport
     await transport.close()
 
@@ -185,9 +179,8 @@ async def test_a_broken_answer_is_unclear_at_once_and_spoils_no_other(transport,
     assert await gets_its_own_answer(transport, server)
 
 
-@only_the_pool
 async def test_an_endless_body_is_not_gathered(transport, server, monkeypatch):
-    monkeypatch.setattr(http_connection, "MAX_ANSWER_BYTES", 2**10)
+    monkeypatch.setattr(client, "MAX_ANSWER_BYTES", 2**10)
     task, _ = await answered(transport, server, OK + b"\r\n" + bytes(2**11))
 
     with pytest.raises(UnclearError, match="too long"):
@@ -215,7 +208,6 @@ async def test_a_connection_that_was_closed_while_idle_costs_no_write(transport,
     assert await gets_its_own_answer(transport, server)
 
 
-@only_the_pool
 async def test_an_answer_too_many_goes_to_no_other_request(transport, server):
     task, _ = await answered(transport, server, whole(b'{"first":1}') + whole(b'{"second":1}')[:-3])
 
@@ -223,14 +215,29 @@ async def test_an_answer_too_many_goes_to_no_other_request(transport, server):
     assert await gets_its_own_answer(transport, server)
 
 
-@only_the_pool
-async def test_an_idle_connection_is_closed_after_a_while(transport, server, monkeypatch):
-    monkeypatch.setattr(connection_pool, "IDLE_SECONDS", 0)
+@pytest.mark.parametrize("stray", [whole(b'{"stray":1}'), whole(b'{"stray":1}')[:-3]], ids=["whole", "begun"])
+async def test_an_answer_on_an_idle_connection_goes_to_no_request(transport, server, stray):
+    kept, held = [await answered(transport, server, b"") for _ in range(2)]
+    kept[1].answer(whole(b"{}"))
+    await kept[0]
+    kept[1].answer(stray)
+    # This answer is sent later, so the stray one has arrived when it does.
+    held[1].answer(whole(b"{}"))
+    await held[0]
+
+    assert await gets_its_own_answer(transport, server)
+    await kept[1].ended
+
+
+async def test_an_idle_connection_is_closed_after_a_while(server, authority, monkeypatch):
+    monkeypatch.setattr(sessions, "IDLE_SECONDS", 0.01)
+    transport = SessionTransport(connection_to(server.port, authority))
     task, request = await answered(transport, server, whole(b"{}"))
     await task
     await request.ended
 
     assert await gets_its_own_answer(transport, server)
+    await transport.close()
 
 
 @pytest.mark.parametrize("sent", [0, 45], ids=["before the answer", "in its body"])
@@ -258,10 +265,10 @@ async def test_a_late_answer_is_not_waited_for_and_goes_to_no_other_write(transp
     assert await gets_its_own_answer(transport, server)
 
 
-async def test_a_server_that_never_shakes_hands_is_given_up_early(kind, authority, monkeypatch):
+async def test_a_server_that_never_shakes_hands_is_given_up_early(authority, monkeypatch):
     monkeypatch.setattr(client, "CONNECT_SECONDS", 0.01)
     with socket.create_server(("127.0.0.1", 0)) as silent:
-        transport = kind(connection_to(silent.getsockname()[1], authority))
+        transport = SessionTransport(connection_to(silent.getsockname()[1], authority))
         with pytest.raises(UnclearError, match=r"(?i)connect"):
             await write(transport)
         await transport.close()
@@ -287,13 +294,27 @@ async def test_the_wait_for_a_connection_counts_and_failed_writes_give_theirs_ba
     assert await gets_its_own_answer(transport, server)
 
 
-async def test_closing_ends_a_write_that_is_under_way(transport, server):
-    task, request = await answered(transport, server, b"")
+async def test_reads_that_hang_hold_up_no_write(transport, server):
+    reads = [asyncio.create_task(transport.exchange("GET", PATH, None, {}, 60)) for _ in range(LIMIT + 1)]
+    for _ in range(LIMIT):
+        await server.requests.get()
+
+    assert await gets_its_own_answer(transport, server)
+    for read in reads:
+        read.cancel()
+    await asyncio.wait(reads)
+
+
+async def test_closing_ends_the_writes_that_are_under_way_or_wait_or_come_later(transport, server):
+    tasks = [write(transport) for _ in range(LIMIT + 1)]
+    requests = [await server.requests.get() for _ in range(LIMIT)]
     await transport.close()
 
-    with pytest.raises(UnclearError):
-        await task
-    await request.ended
+    for task in (*tasks, write(transport)):
+        with pytest.raises(UnclearError):
+            await task
+    await asyncio.gather(*(request.ended for request in requests))
+    assert server.requests.empty()
 
 
 async def test_a_header_with_a_line_break_is_not_sent(transport, server):
@@ -328,10 +349,8 @@ async def test_a_redirect_to_a_login_page_is_no_success(transport, server, statu
         await task
 
 
-@only_the_pool
-@pytest.mark.parametrize("path", [PATH, f"{PATH}/binding?dryRun=All", "/apis/a.b-c.dev/v1alpha1/things/system:x.y"])
-async def test_the_usual_writes_need_no_aiohttp(transport, server, path):
-    task, request = await answered(transport, server, whole(b"{}"), path=path)
-    await task
+async def test_a_redirect_that_leads_nowhere_is_no_success(transport, server):
+    task, _ = await answered(transport, server, whole(b"", b"HTTP/1.1 307 Temporary Redirect\r\n"))
 
-    assert b"Accept-Encoding: identity" in request.head
+    with pytest.raises(UnclearError, match="redirect 307"):
+        await task
