@@ -11,8 +11,6 @@ from urllib.parse import unquote, urlsplit
 from dra_access.errors import NoAccessError
 
 PORTS = {"http": 80, "https": 443, "socks5": 1080, "socks5h": 1080}
-NO_LOGIN, PASSWORD = b"\x00", b"\x02"
-ADDRESS_BYTES = {1: 4, 4: 16}
 
 Address = ipaddress.IPv4Address | ipaddress.IPv6Address
 
@@ -72,49 +70,18 @@ def is_loopback(host: str) -> bool:
 
 
 def socks_tunnel(proxy: Proxy, host: str, port: int, seconds: float | None) -> socket.socket:
-    """Return a socket that reaches the host, whose name the proxy resolves (RFC 1928 and 1929). Raises `OSError`."""
-    address = _address(host)
-    target = b"\x03" + _counted(host) if address is None else bytes([1 if address.version == 4 else 4]) + address.packed  # noqa: PLR2004
-    tunnel = socket.create_connection((proxy.host, proxy.port), seconds)
+    """Return a socket that reaches the host, whose name the proxy resolves. Raises `OSError`."""
+    from python_socks import ProxyConnectionError, ProxyError, ProxyType, sync  # noqa: PLC0415  few commands need it
+
+    socks = sync.Proxy(ProxyType.SOCKS5, proxy.host, proxy.port, proxy.user, proxy.password, rdns=True)
     try:
-        _log_in(tunnel, proxy)
-        tunnel.sendall(b"\x05\x01\x00" + target + port.to_bytes(2))
-        _, failure, _, kind = _received(tunnel, 4)
-        _expect(not failure, f"the proxy {proxy.url} did not reach {host}: SOCKS reply {failure}")
-        _received(tunnel, (ADDRESS_BYTES.get(kind) or _received(tunnel, 1)[0]) + 2)
-    except BaseException:
-        tunnel.close()
-        raise
-    return tunnel
-
-
-def _log_in(tunnel: socket.socket, proxy: Proxy) -> None:
-    tunnel.sendall(b"\x05\x02" + NO_LOGIN + PASSWORD if proxy.user else b"\x05\x01" + NO_LOGIN)
-    method = _received(tunnel, 2)[1:]
-    if method == PASSWORD:
-        tunnel.sendall(b"\x01" + _counted(proxy.user) + _counted(proxy.password))
-        method = _received(tunnel, 2)[1:]
-    _expect(method == NO_LOGIN, f"the proxy {proxy.url} refused the login")
-
-
-def _counted(text: str) -> bytes:
-    content = text.encode()
-    _expect(len(content) < 2**8, "a name or password is too long for SOCKS")
-    return bytes([len(content)]) + content
-
-
-def _received(tunnel: socket.socket, count: int) -> bytes:
-    content = b""
-    while len(content) < count:
-        more = tunnel.recv(count - len(content))
-        _expect(bool(more), "the proxy closed the connection")
-        content += more
-    return content
-
-
-def _expect(holds: bool, otherwise: str) -> None:  # noqa: FBT001
-    if not holds:
-        raise ConnectionError(otherwise)
+        return socks.connect(host, port, seconds)
+    except (ProxyError, ProxyConnectionError) as error:
+        reason = str(error.__cause__ or error)
+    except ValueError:
+        # This error holds the password, so it must not become the context of ours.
+        reason = "a name or password is too long for SOCKS, or is not ASCII"
+    raise ConnectionError(f"the proxy {proxy.url} did not lead to {host}: {reason}")
 
 
 def _parsed(url: str, origin: str) -> Proxy:

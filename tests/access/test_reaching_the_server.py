@@ -1,4 +1,4 @@
-"""The operator's two transports and the client of `dra` ask the real API server who they are."""
+"""The clients of the operator and of `dra` ask the real API server who they are."""
 
 import asyncio
 import ssl
@@ -29,7 +29,7 @@ from dra_kube.errors import ApiError
 from dra_operating.clock import ManualClock
 from dra_operating.http import ignore_lists, serving
 from dra_operating.processes import started
-from dra_operator.api.client import HttpApi, SessionTransport
+from dra_operator.api.client import HttpApi
 from dra_operator.api.credentials import Access
 from dra_operator.watch.session import open_session
 from dra_operator.watch.watches import Watches
@@ -60,7 +60,7 @@ class Client:
                 partial(open_session, Watches(clock, ignore_lists)), clock=clock, read=partial(connect, path)
             )
             self.access.load()
-            self.api = HttpApi(SessionTransport(self.access.connection) if self._kind == "aiohttp" else self.access)
+            self.api = HttpApi(self.access)
 
     async def whoami(self) -> dict:
         if self.api is not None:
@@ -84,7 +84,7 @@ class Client:
         return f"{error} {error.__cause__!r} {getattr(error, 'problems', '')}"
 
 
-@pytest.fixture(params=["operator", "aiohttp", "dra"])
+@pytest.fixture(params=["operator", "dra"])
 async def client(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[Client]:
     client = Client(request.param, tmp_path / "config")
     yield client
@@ -197,11 +197,21 @@ async def test_a_proxy_leads_to_a_server_of_another_name(
         assert asked == ["cluster.invalid"]
 
 
-@pytest.mark.parametrize(("scheme", "reason"), [("http", "407"), ("socks5", "refused the login")])
+@pytest.mark.parametrize(
+    ("login", "reason"),
+    [
+        ("http://me:hunter3", "407"),
+        ("socks5://me:hunter3", "authentication failure"),
+        ("socks5://me:hunter%C3%BC", "not ASCII"),
+        (f"socks5://me:{'hunter' * 43}", "too long"),
+        ("socks5://me", "authentication method"),
+    ],
+    ids=["http", "socks5", "not ASCII", "too long", "no password"],
+)
 async def test_a_proxy_that_refuses_is_named_without_any_secret(
-    client: Client, address: dict, tunnel: tuple[int, list[str]], scheme: str, reason: str
+    client: Client, address: dict, tunnel: tuple[int, list[str]], login: str, reason: str
 ) -> None:
-    client.use({**address, "proxy-url": f"{scheme}://me:hunter3@127.0.0.1:{tunnel[0]}"}, {"token": "hunter4"})
+    client.use({**address, "proxy-url": f"{login}@127.0.0.1:{tunnel[0]}"}, {"token": "hunter4"})
 
     said = await client.failure()
 
@@ -245,7 +255,7 @@ def test_an_authority_without_key_usage_is_taken_although_pythons_default_refuse
     """
     authority = control_plane.ca.with_name("ca-without-key-usage.crt")
     command = [sys.executable, "-B", "-c", code, control_plane.url, str(authority)]
-    environment = {"PYTHONPATH": f"{ROOT / 'binder'}:{ROOT / 'scheduling'}"}
+    environment = {"PYTHONPATH": f"{ROOT / 'operator'}:{ROOT / 'scheduling'}"}
 
     ended = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
 
