@@ -21,6 +21,7 @@ PROGRAMS_AND_JSON = {
     ("docs/use/first-job.md", "python"): 1,
     ("docs/use/fractions.md", "python"): 1,
     ("docs/nodes/providers.md", "python"): 1,
+    ("docs/reference/public-api.md", "python"): 1,
     ("docs/reference/cli.md", "json"): 2,
     ("docs/operate/troubleshooting.md", "json"): 1,  # But for this line of the log, which is only read.
 }

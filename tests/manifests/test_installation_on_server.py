@@ -23,6 +23,7 @@ from dra_scheduling import __version__
 pytestmark = [pytest.mark.controlplane, pytest.mark.slow]
 
 RELEASE = "7b5b4c7d"
+PREVIOUS_RELEASE, PREVIOUS_VERSION = "58aae59ef", "0.35.0"
 DRIVER = "gpu.example.com"
 QUEUES = "scheduling.run.ai/v2/queues"
 NODE_CLAIMS = "karpenter.sh/v1/nodeclaims"
@@ -274,10 +275,10 @@ def installed_after(admin: Administrator, command: str) -> tuple[str, str]:
 
 
 @pytest.mark.parametrize("installer", ["helm", "dra install"])
-def test_the_commands_of_the_page_on_upgrading_lead_from_a_release_and_back(
+def test_the_commands_of_the_page_on_upgrading_lead_from_the_previous_release_and_back(
     installer: str, admin: Administrator
 ) -> None:
-    older, page = tree_of("c77631dd"), "docs/operate/upgrading.md"
+    older, page = tree_of(PREVIOUS_RELEASE), "docs/operate/upgrading.md"
     if installer == "helm":
         install = f"cd {older}; {documented('--create-namespace').strip()} --set settings.DRA_EVICTION=report"
         upgrade, back = documented("helm upgrade", page), documented("helm rollback", page)
@@ -287,7 +288,8 @@ def test_the_commands_of_the_page_on_upgrading_lead_from_a_release_and_back(
 
     found = [installed_after(admin, command) for command in (install, upgrade, back)]
 
-    assert found == [(f"{REGISTRY}/dra-scheduler:{one}", "report") for one in ("0.26.0", __version__, "0.26.0")]
+    versions = (PREVIOUS_VERSION, __version__, PREVIOUS_VERSION)
+    assert found == [(f"{REGISTRY}/dra-scheduler:{one}", "report") for one in versions]
 
 
 def test_the_crds_alone_are_uninstalled_unless_a_finalizer_would_hold_them(admin: Administrator) -> None:

@@ -1,15 +1,8 @@
-"""The names that `dra_scheduling` itself offers."""
+"""`dra_scheduling` loads its public names only when they are asked for."""
 
 import os
 import subprocess
 import sys
-
-import dra_scheduling
-
-
-def test_every_name_is_there_and_no_other() -> None:
-    assert [getattr(dra_scheduling, name).__name__ for name in dra_scheduling.__all__] == dra_scheduling.__all__
-    assert not hasattr(dra_scheduling, "Journal")
 
 
 def test_the_binder_does_not_load_the_search() -> None:

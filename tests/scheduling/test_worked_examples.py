@@ -5,15 +5,12 @@ from types import ModuleType
 
 import pytest
 
-import dra_scheduling
 from dra_scheduling.allocation import prioritized_list
 from dra_scheduling.allocation.solver import backtracking as search
 from dra_scheduling.fit import pod_class
 
 
-@pytest.mark.parametrize(
-    "module", [dra_scheduling, search, prioritized_list, pod_class], ids=lambda module: str(module.__name__)
-)
+@pytest.mark.parametrize("module", [search, prioritized_list, pod_class], ids=lambda module: str(module.__name__))
 def test_an_example_comes_out_as_it_says(module: ModuleType) -> None:
     found = doctest.testmod(module)
 

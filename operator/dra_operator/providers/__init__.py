@@ -9,8 +9,11 @@ from dra_operator.providers.machine_port import (
     ProviderError,
     ProviderMachine,
 )
+from dra_scheduling.model.crds.instancetypes import InstanceOffering, InstanceType
 
 __all__ = [
+    "InstanceOffering",
+    "InstanceType",
     "InsufficientCapacityError",
     "LaunchFailedError",
     "MachineDrift",
