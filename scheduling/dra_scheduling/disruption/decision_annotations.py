@@ -11,6 +11,8 @@ from dra_scheduling.model.metadata.format_versions import json_problem, versione
 
 RETRY_AFTER = "dra-scheduler.dev/disruption-retry-after"
 """On a NodeClaim whose disruption was given up: until when none is tried again (RFC 3339, UTC)."""
+OF_NO_USE = "Unfit"
+"""The reason of the one decision that the role `nodeclaims` makes: an empty node has missed its deadline."""
 
 
 class DecisionRecord(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -35,6 +37,11 @@ def record_of(claim: NodeClaim, annotation: str = DISRUPTION) -> DecisionRecord 
         return None if not text or json_problem(text) else msgspec.json.decode(text, type=DecisionRecord)
     except msgspec.DecodeError:
         return None
+
+
+def is_of_no_use(claim: NodeClaim) -> bool:
+    """Whether the role `nodeclaims` has given its node up, and the scheduler has yet to remove it."""
+    return not claim.metadata.is_deleting and (record := record_of(claim)) is not None and record.reason == OF_NO_USE
 
 
 def as_replacement(claim: NodeClaim, record: DecisionRecord) -> NodeClaim:

@@ -1,6 +1,7 @@
 """Finds the empty nodes that refuse a pod which they would take if they were as promised, whatever the reason.
 
 It is a pod that the node was launched for, or one that gets no new node because the NodePool is at its limits.
+Of the latter nodes only so many are marked that sound ones in their place would take the waiting pods.
 A node that took its pod and never started it is marked too, once that pod is evicted.
 """
 
@@ -28,10 +29,11 @@ from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, host_of_node
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised
 from dra_scheduling.provisioning.loop_guard import OF_DEVICES, bought_in_vain, foreign_taint
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
-from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
+from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.provisioning.pods_at_limits import PodsAtLimits
 from dra_scheduling.provisioning.topology.promised_domains import misplacement
 from dra_scheduling.state.unstarted_pods import UnstartedPod
+from dra_scheduling.waits import WaitKind
 
 
 def concerned_claims(view: DisruptionView, at_limits: PodsAtLimits) -> Mapping[str, NodeClaim]:
@@ -46,12 +48,18 @@ def changed_marks(
     moves = (move for move in view.cluster.failures.unstarted.moved.values() if move.closed_until)
     in_vain = {claim.name: (claim, move) for move in moves if (claim := bought_in_vain(view.cluster, move))}
     concerned = {claim.name: (claim, None) for claim in claims}
-    for claim, move in (concerned | in_vain).values():
+    every, served = concerned | in_vain, set[str]()
+    marked = view.cache.of_node.each(_if_marked_for_limits, view) if at_limits and every else {}
+    for name, claim in marked.items():
+        if name not in every and not _is_stuck(claim, now):
+            _serve(view, claim, _unserved(view, claim, at_limits, served, now), served, now)
+    # Marked ones first, so that no deadline begins anew.
+    for claim, move in sorted(every.values(), key=lambda entry: entry[0].name not in marked):
         before = unfit_mark(claim)
         since = before.since if before else now
         found = _overdue_mark(view, claim, move, since) if move else _mark(view, claim, since=since, now=now)
         if found is None and move is None and at_limits:
-            found = _limits_mark(view, claim, at_limits, since=since, now=now)
+            found = _limits_mark(view, claim, at_limits, served, since=since, now=now)
         if found is not None:
             found = replace(found, seen=before.seen if before and before.is_fresh(now) else now)
         if found != before:
@@ -137,23 +145,65 @@ def _refusal_mark(
 
 
 def _limits_mark(
-    view: DisruptionView, claim: NodeClaim, at_limits: PodsAtLimits, *, since: str, now: str
+    view: DisruptionView, claim: NodeClaim, at_limits: PodsAtLimits, served: set[str], *, since: str, now: str
 ) -> UnfitMark | None:
     cluster, node = view.cluster, _spare_node(view, claim)
     if node is None or is_kept(claim, node) or _is_spoken_for(view, node) or node.name in cluster.maintenance.by_node:
         return None
     if not is_pool_full(cluster, view.limits, claim):
         return None
-    # The pod of the last mark comes first, since the sample may not have it again.
-    known = at_limits.waiting(before.pod_uid) if (before := unfit_mark(claim)) else None
-    pods = (pod for pod in (known, *at_limits.sample(now)) if pod and node.name not in cluster.failures.avoided_by(pod))
-    answers = [ask(cluster, pod, view.situation.replanning) for pod in pods]
+    shapes = _unserved(view, claim, at_limits, served, now)
     with cluster.statement():
         context = Hosts(cluster, SearchBudget(), now, view.situation.without_hosts).context
-        for asked in answers:
-            if not isinstance(asked, Refusal) and (why := broken_promise(cluster, claim, asked, context)):
-                return replace(_mark_for(claim, node, asked, why, since), fills_limits=True)
-    return None
+        firsts = (asked for pods in shapes if (asked := next(pods, None)))
+        broken = ((asked, why) for asked in firsts if (why := broken_promise(cluster, claim, asked, context)))
+        if (found := next(broken, None)) is None:
+            return None
+    _serve(view, claim, [iter(found[:1]), *_unserved(view, claim, at_limits, served, now)], served, now)
+    return replace(_mark_for(claim, node, *found, since), fills_limits=True)
+
+
+def _if_marked_for_limits(_: DisruptionView, claim: NodeClaim) -> NodeClaim | None:
+    return claim if (mark := unfit_mark(claim)) and mark.fills_limits else None
+
+
+def _is_stuck(claim: NodeClaim, now: str) -> bool:
+    """Whether its deletion takes so long that no pod should count on its part of the limits."""
+    deadline = seconds_of(claim.metadata.deletion_timestamp) + WaitKind.PROMISED_NODE.seconds
+    return claim.metadata.is_deleting and seconds_of(now) >= deadline
+
+
+def _unserved(
+    view: DisruptionView, claim: NodeClaim, at_limits: PodsAtLimits, served: set[str], now: str
+) -> list[Iterator[PendingPod]]:
+    """Return, for a few shapes, the pods at the limits that no other marked node makes way for."""
+    cluster, node = view.cluster, claim.status.node_name
+
+    def of_shape(first: Pod) -> Iterator[PendingPod]:
+        for pod in at_limits.like(first):
+            if pod.metadata.uid not in served and node not in cluster.failures.avoided_by(pod):
+                if isinstance(asked := ask(cluster, pod, view.situation.replanning), Refusal):
+                    return
+                yield asked
+
+    # The pod of the last mark comes first, since the sample may not have it again.
+    known = at_limits.waiting(before.pod_uid) if (before := unfit_mark(claim)) else None
+    return [of_shape(pod) for pod in (known, *at_limits.sample(now)) if pod]
+
+
+def _serve(
+    view: DisruptionView, claim: NodeClaim, shapes: Iterable[Iterator[PendingPod]], served: set[str], now: str
+) -> None:
+    """Add to `served` the UIDs of the pods that a sound node in this one's place would take."""
+    if (successor := as_promised(view.cluster, claim)) is None:
+        return
+    with view.cluster.statement():
+        context = Hosts(view.cluster, SearchBudget(), now, view.situation.without_hosts).context
+        for pods in shapes:
+            for asked in pods:
+                if _refusal(successor, asked, context):
+                    break
+                served.add(asked.pod.metadata.uid)
 
 
 def _mark_for(claim: NodeClaim, node: Node, asked: PendingPod, why: Refusal, since: str) -> UnfitMark:
@@ -175,16 +225,18 @@ def _refusals(
     view: DisruptionView, host: PlannedNode, pods: Sequence[PendingPod], now: str
 ) -> dict[PendingPod, Refusal]:
     """Return whom the host refuses if it takes the pods in turn: the members of a gang start together or not at all."""
-    refused: dict[PendingPod, Refusal] = {}
     with view.cluster.statement():
         context = Hosts(view.cluster, SearchBudget(), now, view.situation.without_hosts).context
-        for asked in pods:
-            context.effort.of_pod = 0
-            for variant in asked.variants:
-                answer = evaluate_host(host, asked, variant, context)
-                if isinstance(answer, HostPlacement):
-                    host.reserve(asked, answer, context)
-                    refused.pop(asked, None)
-                    break
-                refused[asked] = answer
-    return refused
+        return {asked: why for asked in pods if (why := _refusal(host, asked, context))}
+
+
+def _refusal(host: PlannedNode, asked: PendingPod, context: PlanContext) -> Refusal | None:
+    """Return why the host refuses the pod; otherwise it has taken it."""
+    context.effort.of_pod, why = 0, None
+    for variant in asked.variants:
+        answer = evaluate_host(host, asked, variant, context)
+        if isinstance(answer, HostPlacement):
+            host.reserve(asked, answer, context)
+            return None
+        why = answer
+    return why

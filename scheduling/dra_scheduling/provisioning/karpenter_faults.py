@@ -37,9 +37,8 @@ from dra_scheduling.nodeclaims.karpenter_nodeclaims import (
     restored_step,
 )
 from dra_scheduling.nodeclaims.lifecycle import NodeClaimSituation, SetupDeadline
-from dra_scheduling.nodeclaims.running_jobs import is_occupant
 from dra_scheduling.nodeclaims.served_resources import untainted_devices, usable_slices
-from dra_scheduling.nodeclaims.steps import Step, Wait
+from dra_scheduling.nodeclaims.steps import GiveUp, Step, Wait
 from dra_scheduling.provisioning.nodepool_limits import NODES
 from dra_scheduling.provisioning.who_provisions import machine_room
 from dra_scheduling.waits import WaitKind
@@ -70,7 +69,7 @@ class FaultyNodes:
         if not faults:
             return None
         self.names.add(claim.name)
-        if not node.is_being_set_up and any(map(is_occupant, at.pods())):
+        if not node.is_being_set_up and not at.is_empty:
             return None
         cause = None if _is_spared(at) else next((fault for fault in faults if _blocks(fault, at, waiting)), None)
         if cause is None:
@@ -80,7 +79,8 @@ class FaultyNodes:
         if not (GIVEN_UP in node.metadata.annotations or at.is_over(deadline.time)):
             return at.next_review.then(Wait(until=time_of(deadline.time)))
         unmet = Unmet(reason="", message=cause.text, awaited=WaitKind.KARPENTERS_FAULTY_NODE)
-        return given_up_step(at, unmet, deadline, cordons=True)
+        when_empty = GiveUp(since=at.now, notices=(deadline.notice(unmet.awaited, unmet.message),))
+        return when_empty if at.is_empty else given_up_step(at, unmet, deadline, cordons=True)
 
     def forget(self, claim: NodeClaim) -> None:
         """Forget a NodeClaim."""

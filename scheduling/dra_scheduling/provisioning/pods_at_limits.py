@@ -1,5 +1,6 @@
 """The pods that get no new node because of a NodePool's limits, by what they ask of a node."""
 
+from collections.abc import Iterator
 from zlib import crc32
 
 from dra_scheduling.basics.refusals import Refusal
@@ -52,6 +53,12 @@ class PodsAtLimits:
         """Return the pod, if it is one of these."""
         pod = self._cluster.pod(self._pods[self._shapes[uid]][uid]) if uid in self._shapes else None
         return pod if pod and pod.metadata.uid == uid and self._cluster.is_pending(pod) else None
+
+    def like(self, pod: Pod) -> Iterator[Pod]:
+        """Yield one of these pods, and then the others of its shape."""
+        yield pod
+        others = (uid for uid in self._pods[self._shapes[pod.metadata.uid]] if uid != pod.metadata.uid)
+        yield from filter(None, map(self.waiting, others))
 
     def sample(self, now: str) -> list[Pod]:
         """Return one pod each of a few shapes. The time chooses which, evenly whatever the interval of turns is."""

@@ -4,11 +4,14 @@ import pytest
 
 from dra_builders import manifests
 from dra_builders.groups import member_of, pod_group
+from dra_cluster.faults import Hold, Match
 from dra_cluster.machines import POOLS
 from dra_cluster.mirror import PODS
+from dra_cluster.proxy import Proxy
 from dra_cluster.scene import Scene
 from dra_cluster.world import NODES
 from dra_controlplane.client import Json, path_of
+from dra_controlplane.waiting import clock
 
 SETTINGS = {"gate_timeout_seconds": "6", "republish_timeout_seconds": "3", "reservation_seconds": "2"}
 TAINTED = {"spec": {"taints": [{"key": "example.com/broken", "effect": "NoSchedule"}]}}
@@ -94,22 +97,60 @@ def test_the_condition_names_a_node_that_lacks_a_device_and_stays_for_another_po
     scene.world.pending("first", f"NodeClaim {bad} ", "stays for other pods", "raise the limit")
 
 
-def test_a_gang_loses_only_the_broken_one_of_its_pools_two_nodes(scene: Scene) -> None:
+@pytest.mark.parametrize("broken", [1, 2])
+def test_a_gang_loses_only_the_broken_ones_of_its_pools_two_nodes(scene: Scene, broken: int) -> None:
     scene.open_pool(limits={"nodes": 2})
     scene.machine("gpus", scene.group("gpu", 2))
     for name in "ab":
         scene.pod(name, scene.wants("gpu", 2))
-    bad, sound = scene.runs("a", "b")
-    scene.api.patch(path_of(NODES, bad), TAINTED)
+    before = scene.runs("a", "b")
+    for node in before[:broken]:
+        scene.api.patch(path_of(NODES, node), TAINTED)
     scene.remove_pods()
     scene.world.create({**pod_group("g", {"min": 2}), "metadata": {"name": "g"}})
     for name in "cd":
         member = manifests.pod(name, manifests.from_template("devices", "a"))
         scene.world.create({**member, "metadata": {"name": name, **member_of("g")}})
 
-    nodes = scene.runs("c", "d")
-    assert sound in nodes
-    assert bad not in scene.nodes()
+    scene.runs("c", "d")
+    assert set(before) & set(scene.nodes()) == set(before[broken:])
+
+
+def test_a_pod_that_is_bound_while_its_node_is_given_up_stays(scene: Scene, proxy: Proxy) -> None:
+    _, bad = used_node(scene)
+    scene.api.patch(path_of(NODES, bad), TAINTED)
+    delete_pod(scene, "first")
+    hold = Hold()
+    proxy.disturb(Match(path=f"/nodeclaims/{bad}", body='preconditions|/disruption"'), hold.before())
+    scene.pod("second", scene.wants("gpu", 2))
+    hold.reached(120)
+    scene.world.pod("late", limits={"cpu": 1}, nodeName=bad, schedulerName="default-scheduler")
+    assert scene.runs("late") == [bad]
+
+    hold.release()
+    clock().sleep(30)
+
+    assert scene.runs("late", seconds=1) == scene.nodes() == [bad]
+    assert scene.api.get(NODES, bad)["spec"]["taints"] == TAINTED["spec"]["taints"]
+
+
+@pytest.mark.parametrize(("gpus", "gone"), [((2,), 1), ((1, 1), 1), ((2, 1), 2), ((2, 2), 2)], ids=str)
+def test_only_as_many_broken_nodes_go_as_the_waiting_pods_need(scene: Scene, gpus: tuple[int, ...], gone: int) -> None:
+    scene.open_pool(limits={"nodes": 3})
+    scene.machine("gpus", scene.group("gpu", 2))
+    for name in "abc":
+        scene.pod(name, scene.wants("gpu", 2))
+    for node in (broken := scene.runs(*"abc")):
+        scene.api.patch(path_of(NODES, node), TAINTED)
+    scene.remove_pods()
+    waiting = {f"p{number}": count for number, count in enumerate(gpus)}
+    for name, count in waiting.items():
+        scene.pod(name, scene.wants("gpu", count))
+
+    scene.runs(*waiting)
+    clock().sleep(30)
+
+    assert len(set(broken) - set(scene.nodes())) == gone
 
 
 @pytest.mark.parametrize(("limit", "wanted"), [(2, 2), (1, 4)], ids=["room for another", "too large for its type"])

@@ -7,9 +7,11 @@ import pytest
 
 from dra_builders import manifests
 from dra_builders.karpenter import CLASS, STUCK
+from dra_cluster.faults import Hold, Match
 from dra_cluster.machines import NODE_CLAIMS, POOLS, Machines
 from dra_cluster.mirror import PODS
 from dra_cluster.operators import Operators, RunningOperator
+from dra_cluster.proxy import Proxy
 from dra_cluster.world import NODES, World
 from dra_controlplane.client import path_of
 from dra_controlplane.waiting import clock
@@ -209,6 +211,21 @@ def tainted_at_the_limit(theirs: Theirs) -> None:
     theirs.launch(is_initialized=True, plugin="2")
     theirs.edit_node({"spec": {"taints": [FOREIGN]}})
     theirs.limit(cpu="8")
+
+
+def test_it_stays_for_a_pod_that_is_bound_while_it_is_given_up(theirs: Theirs, proxy: Proxy) -> None:
+    tainted_at_the_limit(theirs)
+    hold = Hold()
+    proxy.disturb(Match(path=f"/nodeclaims/{theirs.name}", body='preconditions|/disruption"'), hold.before())
+    theirs.ask()
+    hold.reached(LATEST_SECONDS)
+    theirs.run_other(is_job=True)
+
+    hold.release()
+    clock().sleep(30)
+
+    assert theirs.machines.get(theirs.name)
+    theirs.world.told(theirs.name, "DisruptionGivenUp", "there are pods on it again")
 
 
 def test_its_time_begins_when_it_is_empty(theirs: Theirs) -> None:

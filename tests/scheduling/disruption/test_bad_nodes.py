@@ -5,15 +5,26 @@ from msgspec.structs import replace
 
 from dra_builders.groups import pod_group, topology
 from dra_cases.fleet import DRIVER, NOW, Fleet
+from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster.failed_nodes import note_refused_binding
+from dra_scheduling.cluster.pod_placement import NodeHints, decide_pod
 from dra_scheduling.cycle.events import DisruptionWrites
 from dra_scheduling.cycle.nodes.disrupt import MOST_NODES, Disruptor
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.timers import NO_DEADLINES
-from dra_scheduling.disruption import DisruptionView, WhatIfOptions, next_decision
+from dra_scheduling.disruption import (
+    AbandonDecision,
+    Close,
+    DisruptionView,
+    Remove,
+    Reopen,
+    WhatIfOptions,
+    next_decision,
+)
+from dra_scheduling.disruption.decision_annotations import OF_NO_USE, DecisionRecord, annotated
 from dra_scheduling.inventory.nominations import NOMINATED_PODS
-from dra_scheduling.inventory.replacements import UNFIT
+from dra_scheduling.inventory.replacements import DISRUPTION, UNFIT
 from dra_scheduling.model.crds.instancetypes import InstanceTypeStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodCondition
@@ -126,6 +137,35 @@ def test_a_tainted_new_node_is_marked_once_and_left_to_the_role_that_counts_fail
 
     assert marks(fleet, removes_nodes=removes_nodes) == {"a": "node"}
     assert (marks(fleet), going(fleet)) == ({}, [])
+
+
+@pytest.mark.parametrize("removes_nodes", [True, False])
+@pytest.mark.parametrize(
+    ("is_closed", "pod", "expected"),
+    [(False, "", [Close]), (True, "", [Remove]), (True, "being bound", []), (True, "bound", [Reopen, AbandonDecision])],
+)
+def test_a_node_that_was_given_up_is_closed_and_goes_only_if_no_pod_has_come(
+    pod: str, expected: list[type], *, is_closed: bool, removes_nodes: bool
+) -> None:
+    fleet = Fleet()
+    fleet.node("a", taints=[{"key": "karpenter.sh/disrupted", "effect": "NoSchedule"}] * is_closed)
+    claim = fleet.claim_of("a")
+    record = DecisionRecord(reason=OF_NO_USE, message="it is broken", since=NOW, node_claims=(claim.name,))
+    fleet.cluster.apply(annotated(claim, {DISRUPTION: record.text}))
+    if pod:
+        fleet.pod("late", "a" if pod == "bound" else "", spec={"tolerations": [{"operator": "Exists"}]})
+    if pod == "being bound":
+        late = fleet.cluster.pod(ObjectKey("default", "late"))
+        place, _ = decide_pod(fleet.cluster, late, SearchBudget(), NodeHints())
+        with fleet.cluster.statement() as statement:
+            statement.assume(place)
+            statement.commit()
+    disruptor = Disruptor(fleet.cluster, 10.0, deadlines=NO_DEADLINES, reporter=SILENT, removes_nodes=removes_nodes)
+
+    disruptor.steps(seconds_of(NOW), is_quiet=False)
+    disruptor.written(frozenset())
+
+    assert list(map(type, disruptor.steps(seconds_of(NOW) + 1, is_quiet=False))) == expected
 
 
 def test_a_node_in_another_zone_than_promised_is_marked_only_for_a_pod_that_minds() -> None:

@@ -12,6 +12,7 @@ from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster.karpenter_initialization import awaited_resources
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.delegation import GANGS, is_delegated, listed_in
+from dra_scheduling.inventory.replacements import is_to_go
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
@@ -101,6 +102,8 @@ class ForeignClaims:
 
     def _blocking_step(self, at: NodeClaimSituation) -> Step:
         """Return what is to be done if a node that Karpenter planned keeps a pod from getting another."""
+        if is_to_go(at.claim):
+            return Wait()
         claim, of_setup = at.claim, stuck_step(at, self._history)
         step = self._faulty.step(at, self._index.pool_of(claim), partial(self._asking.taken_by, claim)) or of_setup
         if step == Wait():

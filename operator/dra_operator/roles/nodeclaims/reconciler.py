@@ -26,7 +26,18 @@ from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
-from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType, Delete, Evict, Protect, Release, Step, Wait
+from dra_scheduling.nodeclaims import (
+    ChangeNode,
+    ChangeStatus,
+    ChangeType,
+    Delete,
+    Evict,
+    GiveUp,
+    Protect,
+    Release,
+    Step,
+    Wait,
+)
 from dra_scheduling.nodeclaims.conditions import DEVICES_AS_PROMISED, DRAINED, INITIALIZED, REGISTERED
 from dra_scheduling.nodeclaims.steps import Notice
 from dra_scheduling.waits import WAITS
@@ -43,7 +54,7 @@ IRREVERSIBLE = frozenset(
 )
 """What a NodeClaim says before its node is given up or its machine is taken away."""
 TIMEOUTS = {rule.reason: awaited for awaited, rule in WAITS.items() if rule.reason}
-Write = ChangeNode | ChangeStatus | ChangeType | Delete | Protect | Release
+Write = ChangeNode | ChangeStatus | ChangeType | Delete | GiveUp | Protect | Release
 
 _log = log("nodeclaims")
 start_at_zero(NODECLAIM_STEPS, (one.__name__ for one in get_args(Step) if one is not Wait))
@@ -105,6 +116,8 @@ class Stepper:
                     await self._writer.change_type(instance_type, step)
             case Delete():
                 await self._writer.delete(claim)
+            case GiveUp():
+                await self._writer.give_up(claim, step)
             case Protect() | Release():
                 await self._writer.hold(claim, is_held=isinstance(step, Protect))
 
@@ -158,7 +171,7 @@ def _pause_until(until: str) -> float | None:
 def is_irreversible(claim: NodeClaim, step: Step) -> bool:
     """Whether nothing makes up for the step where it was taken too early."""
     match step:
-        case Delete() | Release():
+        case Delete() | GiveUp() | Release():
             return True
         case ChangeType(failures=failures):
             return failures > 0

@@ -19,7 +19,9 @@ from dra_operator.api.object_requests import as_seen, delete_if_there, get_or_no
 from dra_operator.api_resources import BY_KIND, NODES
 from dra_operator.rate_limiting import Clock
 from dra_scheduling.basics.mappings import keep_bounded
+from dra_scheduling.disruption.decision_annotations import OF_NO_USE, DecisionRecord
 from dra_scheduling.instancetypes.status import VALID as TYPE_IS_VALID
+from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.instancetypes import Failure, InstanceType, InstanceTypeStatus, ObservedRoom
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -27,7 +29,7 @@ from dra_scheduling.model.crds.nodepools import NodePool, NodePoolStatus
 from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType
+from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType, GiveUp
 from dra_scheduling.nodeclaims.conditions import READY, TERMINATION
 from dra_scheduling.nodeclaims.nodepool_status import VALID
 from dra_scheduling.wire import write_value
@@ -171,6 +173,13 @@ class StepWriter:
     async def delete(self, claim: NodeClaim) -> None:
         """Delete the NodeClaim, unless it has changed meanwhile."""
         await delete_if_there(self._api, path_of(claim), as_seen(claim))
+
+    async def give_up(self, claim: NodeClaim, step: GiveUp) -> None:
+        """Write the decision that the node goes, unless the NodeClaim has changed meanwhile."""
+        message = step.notices[0].message
+        record = DecisionRecord(reason=OF_NO_USE, message=message, since=step.since, node_claims=(claim.name,))
+        with suppress(MissingError):
+            await patch_as_seen(self._api, claim, {"metadata": {"annotations": {DISRUPTION: record.text}}})
 
     async def hold(self, claim: NodeClaim, *, is_held: bool) -> None:
         """Put the finalizer on the NodeClaim, or take it off."""

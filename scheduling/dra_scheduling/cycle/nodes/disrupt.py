@@ -3,7 +3,8 @@
 What it decides is a list of writes, in order. Until they are made (or not), nothing new is decided; what is left of an
 earlier decision, by this process or another, is found on the NodeClaims themselves.
 
-It also marks the empty nodes that refuse pods and keep them from other nodes. That goes on with disruption off.
+It also marks the empty nodes that refuse pods and keep them from other nodes, and removes those that the role
+`nodeclaims` then gives up. That goes on with disruption off.
 """
 
 from collections.abc import Iterable, Mapping
@@ -21,7 +22,8 @@ from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.disruption import DisruptionView, Ineligible, MarkUnfit, Stay, Step, WhatIfOptions
-from dra_scheduling.disruption.execution import GIVEN_UP
+from dra_scheduling.disruption.decision_annotations import is_of_no_use
+from dra_scheduling.disruption.execution import GIVEN_UP, unfit_steps
 from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.disruption.replacement_pods import SuccessorsState
 from dra_scheduling.disruption.unfit_nodes import changed_marks, concerned_claims
@@ -120,6 +122,7 @@ class Disruptor(LoopPart):
         self._is_writing = known.is_writing
         self._searched_at: float | None = None
         cluster.holds.watchers.append(self._hold_changed)
+        cluster.inventory.claim_watchers.append(self._claim_changed)
 
     @property
     def state(self) -> DisruptState:
@@ -198,6 +201,11 @@ class Disruptor(LoopPart):
         if is_new and now and (state := cluster.nodes.get(now.node)) and has_taint(state.node, DISRUPTED_TAINT):
             self._carries_at = 0.0
 
+    def _claim_changed(self, name: str) -> None:
+        """Close a node as soon as it is given up."""
+        if (claim := self._cluster.inventory.claims.get(name)) is not None and is_of_no_use(claim):
+            self._carries_at = 0.0
+
     @cached_property
     def _cache(self) -> NodeClaimCache:
         """Made at the first search, so that a cluster without NodeClaims pays for no watchers."""
@@ -214,12 +222,14 @@ class Disruptor(LoopPart):
             return ()
         self._carries_at = now + (CARRY_SECONDS if is_carrying else self._interval)
         view = DisruptionView(self._cluster, awaited, self._cache, time_of(now // 1), self._gate_seconds)
-        marks = self._marks(view, now)
-        if not self._removes_nodes:
-            return marks
-        self._successors.look(view, now)
         # No deadline here: what was decided is not to be given up because a search took long.
-        steps = (*disruption.next_steps(view, WhatIfOptions(now=time_of(now // 1))), *marks)
+        marks, options = self._marks(view, now), WhatIfOptions(now=time_of(now // 1))
+        if not self._removes_nodes:
+            if removals := unfit_steps(view, options):
+                self._carries_at = now + CARRY_SECONDS
+            return (*removals, *marks)
+        self._successors.look(view, now)
+        steps = (*disruption.next_steps(view, options), *marks)
         confirmed = self._confirmed(steps, now)
         # Successors will need room that others must not be moved to meanwhile.
         if self._successors.are_expected or (steps and is_deciding):
