@@ -15,7 +15,7 @@ from dra_cases.restarted_simulations import restart, restart_at
 from dra_cli.__main__ import main
 from dra_cli.emulation.complete import complete
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.manifests.load import load
+from dra_cli.manifests.load import load_text
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
@@ -49,7 +49,9 @@ def matches(names, patterns):
 @pytest.mark.parametrize("restarts", [False, True], ids=["steady", "restarts"])
 @pytest.mark.parametrize("name", CASES)
 def test_a_known_fault_gets_the_right_answer(name, restarts):
-    case, world = CASES[name], complete(load([str(FAULTS / f"{name}.yaml")]))
+    # PyYAML wrote some of the files, and puts no quotes around a name that is a boolean to kubectl.
+    text = re.sub(r"name: y\b", "name: 'y'", (FAULTS / f"{name}.yaml").read_text(encoding="utf-8"))
+    case, world = CASES[name], complete(load_text(name, text))
     running = {pod.metadata.uid for pod in world.of(Pod) if pod.spec.node_name}
     played = SimulatedCluster(world.objects, SETTINGS, (), world.now)
 

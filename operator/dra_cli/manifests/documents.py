@@ -8,17 +8,16 @@ from yaml.nodes import ScalarNode
 from yaml.resolver import Resolver
 
 from dra_cli.manifests.json_documents import json_documents
-from dra_cli.manifests.syntax_errors import TOO_DEEP, BrokenTextError, Warn, broken_at, in_our_words
+from dra_cli.manifests.syntax_errors import BrokenTextError, Warn
 from dra_cli.manifests.yaml_documents import yaml_documents
 from dra_cli.terminal.kubectl_yaml import TAG, Scalar, plain_value
 
-__all__ = ["DUMPED_AT", "BrokenTextError", "documents", "in_our_words"]
+__all__ = ["DUMPED_AT", "BrokenTextError", "documents"]
 
 DUMPED_AT = "dra-scheduler.dev/dumped-at"
 """An annotation of lists of objects: when they were read from their cluster (RFC 3339)."""
 _DUMP = re.compile(rf"apiVersion: v1\s+kind: List\s+metadata:\s+annotations:\s+(?:\S.*\n +){{0,20}}{DUMPED_AT}:")
 _LIKE_JSON = re.compile(r"\s*[{\[]")
-_START_OF_LOGS, _END_OF_LOGS = "\n==== START logs for ", "==== END logs for "
 
 
 def documents(text: str, warn: Warn = lambda _place, _message: None) -> Iterator[object]:
@@ -26,7 +25,6 @@ def documents(text: str, warn: Warn = lambda _place, _message: None) -> Iterator
 
     Raises `BrokenTextError` at the first place that is neither; what stands before it has been yielded by then.
     """
-    text = _without_logs(text)
     if not _LIKE_JSON.match(text):
         yield from yaml_documents(text, _value_in_dump if _DUMP.match(text) else plain_value, warn)
         return
@@ -55,25 +53,13 @@ def _json_or_flow_style(text: str) -> list[tuple[object, list[tuple[str, str]]]]
     except json.JSONDecodeError as error:
         try:
             return all_of(yaml_documents(text, plain_value, warn))
-        except BrokenTextError as as_yaml:
-            if as_yaml.message == TOO_DEEP:
-                # How deep the JSON parser gets before it says so too depends on the version of Python.
-                raise BrokenTextError("text", TOO_DEEP) from error
+        except BrokenTextError:
             # What is neither is most likely meant as JSON.
-            raise broken_at(text, error.lineno, error.colno, in_our_words(error.msg, "JSON")) from error
+            place = f"line {error.lineno}, column {error.colno}"
+            raise BrokenTextError(place, f"expected valid JSON: {error.msg}") from error
 
 
 def _value_in_dump(text: str) -> Scalar:
     """PyYAML has written the dumps of `dra dump`, and puts no quotes around texts such as `y`, `08` and `12e34`."""
     is_text = Resolver().resolve(ScalarNode, text, (True, False)) == f"{TAG}str"
     return text if is_text else plain_value(text)
-
-
-def _without_logs(text: str) -> str:
-    """Return the text without the logs that `kubectl cluster-info dump` prints, with its lines where they were."""
-    first, *others = text.split(_START_OF_LOGS)
-    parts = [first]
-    for other in others:
-        rest = other.rpartition(_END_OF_LOGS)[2].partition("\n")[2] if _END_OF_LOGS in other else ""
-        parts += "\n" * (1 + other.count("\n") - rest.count("\n")), rest
-    return "".join(parts)

@@ -26,7 +26,7 @@ def unrendered_folder(folder: str, names: Collection[str], root: str) -> InputPr
         return InputProblem(folder, "folder", "-", message)
     for file in (str(Path(folder) / name) for name in KUSTOMIZATIONS if name in names):
         try:
-            content = next(documents(text_of(file, lambda _place, _message: None)), None)
+            content = next(documents(text_of(file)), None)
         except BrokenTextError as error:
             return InputProblem(file, "Kustomization", error.place, error.message)
         if isinstance(content, Mapping) and (field := _first_with_effect(content, folder, root)):

@@ -153,7 +153,7 @@ def _documents_of(file: str, warnings: list[InputProblem], text: str | None = No
             warnings.append(InputProblem(file, part, place, message))
 
     try:
-        text, part = text_of(file, warn) if text is None else text, "document 1"
+        text, part = text_of(file) if text is None else text, "document 1"
         for following, document in enumerate(documents(text, warn), start=2):
             yield part, document
             part = f"document {following}"

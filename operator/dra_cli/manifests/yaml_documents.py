@@ -19,9 +19,8 @@ from yaml.events import (
 )
 from yaml.reader import ReaderError
 
-from dra_cli.manifests import syntax_errors
 from dra_cli.manifests.input_limits import MOST_DEPTH, MOST_VALUES_OF_ALIASES
-from dra_cli.manifests.syntax_errors import ODD_SPACES, TOO_DEEP, BrokenTextError, Warn, broken_at, odd_space
+from dra_cli.manifests.syntax_errors import TOO_DEEP, BrokenTextError, Warn, given_twice
 from dra_cli.terminal.kubectl_yaml import Scalar, key_text, tagged_value
 
 try:
@@ -33,7 +32,6 @@ Event = Any
 MERGE = "<<"
 CHARACTERS_OF_A_VALUE = 64
 """A long text counts as several values when an alias repeats it."""
-_LOST_KEY = re.compile(rf"(?:-|[\w./-]+:)?([{ODD_SPACES}])")
 # kubectl cuts a file at `---` before it parses, so each part may begin with a byte order mark.
 _LATER_MARK = re.compile(r"(^---.*\n)\ufeff", re.MULTILINE)
 _NEW = object()
@@ -46,18 +44,16 @@ def yaml_documents(text: str, plain_value: Callable[[str], Scalar], warn: Warn) 
         yield from _Builder(text, plain_value, warn).documents()
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
-        line, column = (1, 1) if mark is None else (mark.line + 1, mark.column + 1)
-        raise broken_at(
-            text, line, column, syntax_errors.in_our_words(error.problem or "something else", "YAML")
-        ) from error
+        place = "text" if mark is None else f"line {mark.line + 1}, column {mark.column + 1}"
+        said = ", ".join(filter(None, (error.context, error.problem)))
+        raise BrokenTextError(place, f"expected valid YAML: {said}") from error
     except ReaderError as error:
         line = text.encode()[: error.position].count(b"\n") + 1
-        raise BrokenTextError(f"line {line}", syntax_errors.in_our_words(str(error), "YAML")) from error
+        raise BrokenTextError(f"line {line}", f"expected valid YAML: {error.reason}") from error
 
 
 class _Builder:
     def __init__(self, text: str, plain_value: Callable[[str], Scalar], warn: Warn) -> None:
-        self._text = text
         self._next: Callable[[], Event] = FastestLoader(text).get_event
         self._plain_value = plain_value
         self._warn = warn
@@ -65,18 +61,13 @@ class _Builder:
         self._plain: dict[str, Scalar] = {}
         self._anchors: dict[str, object] = {}
         self._measures: dict[int, tuple[int, int, object]] = {}
-        self._letters: list[tuple[Any, str | int, Event]] = []
         self._left_to_aliases = max(MOST_VALUES_OF_ALIASES, len(text))
 
     def documents(self) -> Iterator[object]:
         while type(event := self._next()) is not StreamEndEvent:
             if type(event) is DocumentStartEvent:
                 self._anchors.clear()
-                value = self._value(first := self._next(), 1)
-                self._keep_names()
-                if isinstance(value, str) and _LOST_KEY.match(value):
-                    raise self._broken(first, "expected a mapping")
-                if value is not None:
+                if (value := self._value(self._next(), 1)) is not None:
                     yield value
 
     def _value(self, event: Event, depth: int) -> object:
@@ -104,29 +95,23 @@ class _Builder:
                 return tagged_value(event.tag, text) if event.tag else text
             value = self._plain[text] = self._plain_value(text)
         except ValueError as error:
-            raise self._broken(event, str(error)) from error
-        if not text.isascii() and (space := _LOST_KEY.match(text)) is not None:
-            self._warn(_place(event), odd_space(space[1]))
+            raise BrokenTextError(_place(event), str(error)) from error
         return value
 
     def _list(self, depth: int) -> list[object]:
         items: list[object] = []
         while type(event := self._next()) is not SequenceEndEvent:
-            if type(value := self._value(event, depth)) is bool:
-                self._note_letter(items, len(items), event)
-            items.append(value)
+            items.append(self._value(event, depth))
         return items
 
     def _mapping(self, depth: int) -> dict[str, object]:
         found: dict[str, object] = {}
         merged: frozenset[str] = frozenset()
-        earlier_letters = len(self._letters)
         while type(event := self._next()) is not MappingEndEvent:
             key = self._value(event, depth)
             if type(key) is not str or not key.isascii():
                 key = self._key(key, event)
-            if type(value := self._value(written := self._next(), depth)) is bool:
-                self._note_letter(found, key, written)
+            value = self._value(self._next(), depth)
             if key == MERGE and type(event) is ScalarEvent and (event.implicit[0] or event.tag):
                 # Unlike in YAML's own rule, a merge replaces the keys that stand before it.
                 more = self._merged(value, event)
@@ -134,47 +119,32 @@ class _Builder:
                 merged = merged.union(more)
                 continue
             if key in found and key not in merged:
-                self._warn(_place(event), syntax_errors.given_twice(key))
+                self._warn(_place(event), given_twice(key))
             found[key] = value
-        if len(self._letters) > earlier_letters and _is_stored(found):
-            for holder, place, letter in self._letters[earlier_letters:]:
-                holder[place] = letter.value
-            del self._letters[earlier_letters:]
         return found
 
-    def _note_letter(self, holder: object, place: str | int, event: Event) -> None:
-        """Note a `y` or `n`. In a stored object it is text: no program writes a boolean so, but PyYAML a name."""
-        if type(event) is ScalarEvent and len(event.value) == 1:
-            self._letters.append((holder, place, event))
-
-    def _keep_names(self) -> None:
-        """Leave `y` and `n` as names: files that were written for a simulation, and never applied, have them."""
-        for holder, place, letter in self._letters:
-            if isinstance(place, str) and (place == "name" or place.endswith("Name")):
-                holder[place] = letter.value
-                self._warn(_place(letter), f"kubectl reads {letter.value} as a boolean: put the name in quotes")
-        self._letters.clear()
-
     def _key(self, value: object, event: Event) -> str:
+        # Text from a web page may be indented so. To YAML that is a letter, which moves the key to another mapping.
+        if isinstance(value, str) and value[0].isspace() and not getattr(event, "style", None):
+            raise BrokenTextError(_place(event), f"expected a plain space, got U+{ord(value[0]):04X}")
         try:
-            key = key_text(value)
+            return key_text(value)
         except ValueError as error:
-            raise self._broken(event, str(error)) from error
-        if type(event) is ScalarEvent and event.implicit[0] and key[0] in ODD_SPACES:
-            raise BrokenTextError(_place(event), odd_space(key[0]))
-        return key
+            raise BrokenTextError(_place(event), str(error)) from error
 
     def _merged(self, value: object, event: Event) -> dict[str, object]:
         found: dict[str, object] = {}
         for one in reversed(value) if isinstance(value, list) else (value,):
             if not isinstance(one, dict):
-                raise self._broken(event, "expected a mapping or a list of mappings after `<<`")
+                raise BrokenTextError(_place(event), "expected a mapping or a list of mappings after `<<`")
             found |= one
         return found
 
     def _aliased(self, event: Event, depth: int) -> object:
         if event.anchor not in self._anchors:
-            raise self._broken(event, "expected the anchor (`&name`) of this alias before it, in the same document")
+            raise BrokenTextError(
+                _place(event), "expected the anchor (`&name`) of this alias before it, in the same document"
+            )
         if (value := self._anchors[event.anchor]) is _NEW:
             raise BrokenTextError(_place(event), "expected no value that holds itself")
         size, height = self._measure(value)
@@ -195,13 +165,6 @@ class _Builder:
             # The value is kept, or another one could get its id.
             self._measures[id(value)] = 1 + sum(one[0] for one in parts), 1 + max(one[1] for one in parts), value
         return self._measures[id(value)][:2]
-
-    def _broken(self, event: Event, message: str) -> BrokenTextError:
-        return broken_at(self._text, event.start_mark.line + 1, event.start_mark.column + 1, message)
-
-
-def _is_stored(value: dict[str, object]) -> bool:
-    return "kind" in value and isinstance(metadata := value.get("metadata"), dict) and bool(metadata.get("uid"))
 
 
 def _place(event: Event) -> str:

@@ -41,8 +41,7 @@ spec:
 """
 SCALARS = CLASS + "".join(f"        - {one}\n" for row in CASES["scalars"] for one in [*row, "Zürich"])
 ENCODED = {
-    **{name: SCALARS.encode(name) for name in ("utf-8", "utf-8-sig", "utf-16", "latin-1")},
-    "utf-16-be": f"\ufeff{SCALARS}".encode("utf-16-be"),
+    **{name: SCALARS.encode(name) for name in ("utf-8", "utf-8-sig")},
     "crlf": SCALARS.replace("\n", "\r\n").encode(),
     "joined": f"# first\n---\n\ufeff{SCALARS}".encode(),
     "json": json.dumps(yaml.safe_load(f"{CLASS}        - X"))

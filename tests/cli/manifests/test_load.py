@@ -1,8 +1,6 @@
 """Files, folders and standard input."""
 
 import gzip
-import lzma
-import tarfile
 from collections.abc import Callable
 from pathlib import Path
 
@@ -81,11 +79,14 @@ def test_each_broken_file_is_one_line_and_stops_no_other(write: Write) -> None:
     loaded = load(["absent.yaml", "broken.yaml", "latin.yaml", "items.yaml", "good.yaml"])
     assert [str(problem) for problem in loaded.problems] == [
         "absent.yaml: expected a file that can be read: No such file or directory",
-        "broken.yaml: document 2: line 4, column 1: expected a value",
+        (
+            "broken.yaml: document 2: line 4, column 1: expected valid YAML: "
+            "while parsing a flow node, did not find expected node content"
+        ),
+        "latin.yaml: file: line 1: expected text in UTF-8, got the byte 0xe9: save the file as UTF-8",
         "items.yaml: document 1, List: $.items: expected a list, got int",
     ]
-    assert [(one.file, one.path) for one in loaded.warnings] == [("latin.yaml", "byte 9")]
-    assert len(loaded.manifests) == 3
+    assert len(loaded.manifests) == 2
 
 
 def test_a_bad_item_of_a_list_stops_no_other(write: Write) -> None:
@@ -103,28 +104,19 @@ def test_a_file_that_begins_with_a_byte_order_mark_is_read(write: Write) -> None
     assert names("bom.yaml") == ["a"]
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
-def test_a_compressed_file_is_known_by_its_content(tmp_path: Path, encoding: str) -> None:
-    packed = gzip.compress((NODE % "a").encode(encoding))
-    (file := tmp_path / "dump").write_bytes(packed)
+def test_a_file_named_gz_is_unpacked(tmp_path: Path) -> None:
+    packed = gzip.compress((NODE % "a").encode())
+    (file := tmp_path / "dump.yaml.gz").write_bytes(packed)
     assert names(str(file)) == ["a"]
     file.write_bytes(packed[:-9])
-    assert "expected a whole gzip file" in problems(str(file))[0]
+    assert "expected a file that can be read: Compressed file ended" in problems(str(file))[0]
 
 
-@pytest.mark.parametrize(
-    ("content", "message"),
-    [
-        ((NODE % "a").encode("utf-16-le"), "UTF-16 with a byte order mark"),
-        ((NODE % "a").encode("utf-32"), "expected text in UTF-8"),
-        (lzma.compress(b"a: 1"), "compressed with xz"),
-        (gzip.compress(tarfile.TarInfo("chart/Chart.yaml").tobuf()), "helm template"),
-    ],
-    ids=["no mark", "utf-32", "xz", "packaged chart"],
-)
-def test_other_formats_are_named(tmp_path: Path, content: bytes, message: str) -> None:
-    (file := tmp_path / "input").write_bytes(content)
-    assert message in problems(str(file))[0]
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-32"])
+def test_another_encoding_is_refused(tmp_path: Path, encoding: str) -> None:
+    (file := tmp_path / "input").write_bytes((NODE % "a").encode(encoding))
+    loaded = load([str(file)])
+    assert (loaded.manifests, [one.file for one in loaded.problems]) == ((), [str(file)])
 
 
 def test_a_key_that_is_there_twice_is_a_warning_with_its_place(write: Write) -> None:

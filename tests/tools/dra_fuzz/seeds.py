@@ -17,7 +17,7 @@ EXTREMES = (
 TABLES = (
     "name;submit;duration;gpus;cpu;memory;nodes;priority;time limit\na;14.03.2026 08:00;1:02:03;2;0,5;4Gi;1;-3;2h\n",
     'Name,Submit,Start,End,GPUs,Team\n"a, b",3/14/26 8:00 AM,2026-03-14T08:05:00,"Mar 15, 2026 10:00",8.0,x\n',
-    "| submit | duration | gpus |\n|---|---|---|\n| ms | min | - |\n| 1,000.5 | 1d 2h | 1 |\n| Total | 3 | 1 |\n",
+    "Jobs\n\nsubmit_ms\tduration (min)\tgpus\n1,000.5\t1d 2h\t1\n",
     (
         "JobID|JobName|Submit|Start|End|Elapsed|Timelimit|Account|State|AllocTRES\n"
         "7_1|a|2026-03-14T08:00:00|2026-03-14T08:05:00|Unknown|1-02:03:04|UNLIMITED|x|RUNNING|"

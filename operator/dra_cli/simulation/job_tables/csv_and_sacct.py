@@ -169,7 +169,6 @@ class _RowReader:
         self._running = self._deferred = 0
         self._parts: Counter[tuple[str, bool]] = Counter()
         """By their kind, and by whether a bill knows their size."""
-        self._has_clocks = False
         self._as_seconds: dict[JobField, None] = {}
         self._assumed: Counter[str] = Counter()
         self.open: set[str] = set()
@@ -293,8 +292,6 @@ class _RowReader:
             yield "without the column Eligible, a wait for a dependency, a hold or a begin time counts as one for GPUs"
         for field in self._as_seconds:
             yield f"{sheet.columns[field]} has no unit, and is read as seconds: for hours, end its name with (h)"
-        if self._has_clocks:
-            yield f"{sheet.columns[JobField.SUBMIT]} has no dates, so its times count from one and the same midnight"
         if sheet.is_sacct and JobField.PRIORITY in sheet.columns:
             yield "Slurm's Priority is not used: all jobs have the same priority"
         if sheet.is_sacct and JobField.ID not in sheet.columns:
@@ -502,7 +499,6 @@ class _RowReader:
             if _FLAG in str(error):
                 raise
             raise expected("a time such as 2026-03-14 08:00:00, or a number of seconds", text) from error
-        self._has_clocks |= field is JobField.SUBMIT and ":" in text
         if field in self._as_seconds and self._first_moment is None:
             name = field.value
             if int(seconds) in _SERIAL_DAYS and self._are_serial_days(field):

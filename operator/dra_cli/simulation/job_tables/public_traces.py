@@ -27,7 +27,6 @@ _COLUMNS = {
     "Alibaba's instances of 2025": "name=instance_sn gpus=gpu_request cpu=cpu_request memory_gib=memory_request",
     "Alibaba's jobs of 2026": "queue=organization nodes=worker_num gpus_per_pod=gpu_request cpu_per_pod=cpu_request",
 }
-PAI_TASK_ROW = re.compile(r"[0-9a-f]{24},[^,]*,[0-9.]*,(?:Terminated|Failed|Running|Waiting),")
 PHILLY_LOG = re.compile(r'\s*\[\s*\{[^{]*"attempts"\s*:')
 
 

@@ -118,18 +118,14 @@ def _table_of(
         return finished_jobs(file, load([file]), gpu)
     if file.lower().endswith(WORKBOOKS):
         return sheet_jobs(file, workbook_sheet(file, columns), date_order, decimal, shares)
-    warnings: list[str] = []
-    # Excel saves a CSV in the code page of Windows unless it is asked for UTF-8.
-    text = text_of(file, lambda place, message: warnings.append(f"{place}: {message}"), "Windows-1252")
+    text = text_of(file)
     if _SACCT_OBJECT.match(text, 0, _LOOKED_AT):
         raise BrokenTextError("", f"expected a table, got the output of sacct --json or --yaml: use `{SACCT}`")
     if _OBJECTS.search(text, 0, _LOOKED_AT):
         _refuse_columns(columns)
         is_philly = PHILLY_LOG.match(text, 0, _LOOKED_AT)
-        table = philly_jobs(file, text) if is_philly else finished_jobs(file, load_text(file, text), gpu)
-    else:
-        table = sheet_jobs(file, JobSheet(text, columns), date_order, decimal, shares)
-    return replace(table, notes=(*warnings, *table.notes))
+        return philly_jobs(file, text) if is_philly else finished_jobs(file, load_text(file, text), gpu)
+    return sheet_jobs(file, JobSheet(text, columns), date_order, decimal, shares)
 
 
 def _refuse_columns(columns: GivenColumns) -> None:

@@ -1,9 +1,10 @@
 """The text of a table to its columns and rows: finds the separator and the header, and skips what is no row."""
 
 import csv
+import io
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from itertools import islice
+from itertools import chain, islice
 from typing import NamedTuple
 
 from dra_cli.manifests.input_limits import MOST_JOBS, MOST_ROW_CHARACTERS, MOST_TABLE_CHARACTERS, MOST_TABLE_LINES
@@ -14,10 +15,10 @@ from dra_cli.simulation.job_tables.columns import (
     JobField,
     is_named,
     letters_of,
-    meaning_of,
     meanings_in,
 )
-from dra_cli.simulation.job_tables.public_traces import PAI_TASK_ROW, trace_advice
+from dra_cli.simulation.job_tables.public_traces import trace_advice
+from dra_cli.simulation.job_tables.time_cells import is_date
 from dra_cli.terminal.output import counted
 
 SEPARATORS = ",;\t|"
@@ -37,18 +38,14 @@ _NEEDED = {
         {JobField.POD_SETS},
     ),
 }
-_LINE = re.compile(r"[^\r\n]*(?:\r\n?|\n)|[^\r\n]+")
-_DECORATION = re.compile(r"```\w*|~~~|[-:=]+")
 _STEP = re.compile(r"[0-9][0-9_+]*\.")
 _SACCT_ROW = re.compile(r"[0-9][0-9_+]*\|.*[0-9]T[0-9]{2}:")
 _SACCT_HEADER = re.compile(r'(?=.*(?:JobID|TRES))\w+([^\w\s"]{1,8})\w+(?:\1\w+)+\1?')
-_DAYS = frozenset({"date", "submitdate", "submissiondate", "arrivaldate"})
-"""Columns with the day of an arrival whose own column has only the time of day."""
-_TIME_OF_DAY = re.compile(r"[0-9]{1,2}:[0-9]{2}[^/-]{0,12}")
 _WAIT = re.compile(r"-?[0-9][0-9.,]*(?:e[+-]?[0-9]+)?|(?:[0-9]+(?:-| days?,? ))?[0-9]+:[0-9:.]+")
 NOTHING = frozenset({"", "-", "n/a", "na", "nan", "nat", "null", "none", "unknown"})
 _SAMPLE_ROWS = 100
-_TOTALS = frozenset({"total", "totals", "sum", "grandtotal", "summe", "gesamt"})
+_TOTALS = frozenset({"total", "totals", "sum", "subtotal", "grandtotal", "summe", "gesamt"})
+_DIGIT = re.compile(r"\d")
 
 
 class NoHeaderError(BrokenTextError):
@@ -67,7 +64,7 @@ class SheetColumn(NamedTuple):
 
 
 class SheetRow(NamedTuple):
-    """The line on which a row begins, its cells by field, and what is wrong with their number."""
+    """The line on which a row begins, its cells by field, and why it cannot be a job."""
 
     line: int
     cells: Mapping[JobField, str]
@@ -85,26 +82,15 @@ class JobSheet:
         # sacct quotes nothing, so a quote in a job's name is a letter.
         is_plain = self.separator == "|" and '"' not in lines[first]
         records = _records(lines, first + 1, self.separator, is_plain=is_plain)
-        below = list(islice(records, 1))
-        if below and _is_units(titles, below[0][1]):
-            units = [*below.pop()[1], *[""] * len(titles)]
-            titles = [
-                f"{title} {unit}".strip()
-                if meaning_of(f"{title} {unit}") and not any(is_named(title, one) for _, one in given)
-                else title
-                for title, unit in zip(titles, units, strict=False)
-            ]
         self._titles = titles
         self.columns = _columns_of(self._titles, first + 1, given)
-        below += islice(records, _SAMPLE_ROWS)
+        below = list(islice(records, _SAMPLE_ROWS))
         self._doubt_queue([cells for _, cells in below], first + 1)
         self.is_sacct = JobField.TRES in self.columns or (self.separator == "|" and "JobID" in self._titles)
         if not self.is_sacct and not self._is_given(JobField.ELIGIBLE):
             # Elsewhere a column of this name need not be a time.
             self.columns.pop(JobField.ELIGIBLE, None)
-        days = (at for at, title in enumerate(self._titles) if letters_of(title) in _DAYS)
-        self._day = next(days, self.columns[JobField.SUBMIT].position)
-        self._read = {self._day, *(column.position for column in self.columns.values())}
+        self._read = {column.position for column in self.columns.values()}
         self._width = 1 + max(self._read)
         self.with_holdings: list[tuple[SheetRow, object]] = []
         """Each row that lists holdings, with the key of its job. Unlike the other cells, all of these count."""
@@ -113,7 +99,7 @@ class JobSheet:
         """The lines that equal an earlier one and still count, since no id says that they are the same job."""
         self.first_time = ""
         """When the first row was written, if the table says so."""
-        self.rows = self._rows_of(record for some in (below, records) for record in some)
+        self.rows = self._rows_of(chain(below, records))
 
     @property
     def unread(self) -> list[str]:
@@ -142,7 +128,6 @@ class JobSheet:
 
     def _rows_of(self, records: Iterator[tuple[int, list[str]]]) -> list[SheetRow]:
         rows = self.last_rows
-        last: list[str] = []
         seen: set[int] = set()
         read = steps = 0
         for line, cells in records:
@@ -150,8 +135,9 @@ class JobSheet:
                 steps += cells != self._titles
                 continue
             self._note_time(cells)
-            fault, last, read = self._fault(cells), cells, read + 1
-            row = SheetRow(line, {} if fault else self._by_field(cells), fault)
+            fault, read = self._fault(cells), read + 1
+            by_field = {} if fault else {field: cells[column.position] for field, column in self.columns.items()}
+            row = SheetRow(line, by_field, fault)
             key = self._job_key(row)
             if key == line:
                 if (digest := hash(tuple(cells))) in seen:
@@ -172,8 +158,6 @@ class JobSheet:
         # A table that dates its rows is meant to have several of a job.
         if read > len(rows) and JobField.UPDATED not in self.columns:
             self.notes.append(f"left out: {counted(read - len(rows), 'row')} of jobs that have a later row")
-        if letters_of(next(filter(None, last), "")) in _TOTALS:
-            self.notes.append(f"line {rows.popitem()[1].line} is left out as a row of totals")
         return list(rows.values())
 
     def _note_time(self, cells: Sequence[str]) -> None:
@@ -187,19 +171,20 @@ class JobSheet:
         uid = row.cells.get(JobField.UID, "")
         return row.line if uid.lower() in NOTHING else uid
 
-    def _by_field(self, cells: Sequence[str]) -> dict[JobField, str]:
-        found = {field: cells[column.position] for field, column in self.columns.items()}
-        if self._day != self.columns[JobField.SUBMIT].position and _TIME_OF_DAY.fullmatch(found[JobField.SUBMIT]):
-            found[JobField.SUBMIT] = f"{cells[self._day] or '?'} {found[JobField.SUBMIT]}"
-        return found
-
     def _is_step(self, cells: Sequence[str]) -> bool:
         """Whether the row is a step of a Slurm job, such as `17.batch`, which repeats that job's resources."""
         column = self.columns.get(JobField.ID) if self.is_sacct else None
         return column is not None and column.position < len(cells) and bool(_STEP.match(cells[column.position]))
 
     def _fault(self, cells: Sequence[str]) -> str:
+        # Such a row could else be left out as a job without times, and the rows below it be read in another unit.
+        if not any(map(_DIGIT.search, cells)):
+            return "expected a job, got a row without a number: delete it, and put units into names such as duration_h"
         if len(cells) >= self._width and not any(cells[len(self._titles) :]):
+            # A job may have such a name, but nobody adds up dates.
+            label, submit = next(filter(None, cells)), cells[self.columns[JobField.SUBMIT].position]
+            if not is_date(submit) and letters_of(label) in _TOTALS:
+                return "expected a job, got a row of totals: delete it, or give the job another name"
             return ""
         fault = f"expected {len(self._titles)} cells as in the header, got {len(cells)}"
         if len(cells) < self._width:
@@ -215,7 +200,7 @@ def _lines_of(text: str) -> list[str]:
     if text.count("\n") + text.count("\r") - text.count("\r\n") > MOST_TABLE_LINES:
         raise BrokenTextError("", f"expected a table of at most {MOST_TABLE_LINES:,} lines")
     # Exports of fixed width pad with NUL, and files that were joined have a byte order mark each.
-    lines: list[str] = _LINE.findall(text.replace("\0", "").replace("\ufeff", ""))
+    lines = list(io.StringIO(text.replace("\0", "").replace("\ufeff", ""), newline=""))
     for number, line in enumerate(lines, start=1):
         if len(line) > MOST_ROW_CHARACTERS:
             raise BrokenTextError(f"line {number}", f"expected at most {MOST_ROW_CHARACTERS:,} characters in a line")
@@ -244,8 +229,6 @@ def _header_of(lines: Sequence[str], given: GivenColumns) -> tuple[int, str, lis
                 best = (index, fields, titles)
     if written and _SACCT_ROW.match(written[0][1]):
         raise BrokenTextError(f"line {written[0][0] + 1}", "expected a header, got a job: run sacct without --noheader")
-    if written and PAI_TASK_ROW.match(written[0][1]):
-        raise BrokenTextError("line 1", "expected a header, got a task of Alibaba: put pai_task_table.header above it")
     index, fields, titles = best
     if fields:
         _require_given(titles, given, index + 1)
@@ -254,9 +237,7 @@ def _header_of(lines: Sequence[str], given: GivenColumns) -> tuple[int, str, lis
         advice = trace_advice(titles) or f"if the table has other names for them, pass {flags}"
         message = f"expected a column for {' and '.join(missing)}, got {_listed(titles)}: {advice}"
         raise NoHeaderError(f"line {index + 1}", message)
-    if any(line.startswith("-----") and " --" in line for _, line in written):
-        raise BrokenTextError("", f"expected separators, got columns of a fixed width: use `{SACCT}`")
-    expected = "expected a header such as submit,duration,gpus, the output of `sacct --parsable2`, or a dump"
+    expected = f"expected a header such as submit,duration,gpus, a dump, or the output of `{SACCT}`"
     advice = "for other names of columns, pass --column submit=NAME --column duration=NAME --column gpus=NAME"
     raise NoHeaderError("", f"{expected}: {advice}" if written else f"{expected}, got an empty file")
 
@@ -293,34 +274,16 @@ def _columns_of(titles: Sequence[str], line: int, given: GivenColumns) -> dict[J
 
 
 def _records(lines: Sequence[str], first: int, separator: str, *, is_plain: bool) -> Iterator[tuple[int, list[str]]]:
-    """Yield the cells of each row with its line, without empty rows, comments and rules."""
-    quote = None if is_plain else '"'
-    reader = csv.reader(islice(lines, first, None), delimiter=separator, skipinitialspace=True, quotechar=quote)
+    """Yield the cells of each row with its line, without empty rows and comments."""
+    rest, quote = islice(lines, first, None), None if is_plain else '"'
+    # Unless it is strict, the reader lets a stray quote take the rows below it into one cell.
+    reader = csv.reader(rest, delimiter=separator, skipinitialspace=True, quotechar=quote, strict=True)
     line = first + 1
     try:
         for record in reader:
-            if first + reader.line_num > line and any(_has_rows(cell, separator) for cell in record):
-                raise BrokenTextError(f"line {line}", "expected the quote that ends a cell")
             cells = [cell.strip() for cell in record]
-            filled = list(filter(None, cells))
-            if not (all(map(_DECORATION.fullmatch, filled)) or (len(filled) == 1 and cells[0].startswith("#"))):
+            if any(cells[1:]) or (any(cells) and not cells[0].startswith("#")):
                 yield line, cells
             line = first + reader.line_num + 1
     except csv.Error as error:
-        raise BrokenTextError(f"line {line}", "expected the quote that ends a cell") from error
-
-
-def _has_rows(cell: str, separator: str) -> bool:
-    """Whether a stray quote seems to have taken the rows below it into its cell. A row has three cells at least."""
-    later = cell.splitlines()[1:]
-    return any(line.count(separator) > 1 and sum(map(str.isdigit, line)) > 2 for line in later)  # noqa: PLR2004  three numbers
-
-
-def _is_units(titles: Sequence[str], cells: Sequence[str]) -> bool:
-    """Whether a row has no digit, and a unit below one name at least that does not contradict it."""
-    named = [
-        (meaning, letters_of(cell)) for meaning, cell in zip(map(meaning_of, titles), cells, strict=False) if meaning
-    ]
-    pairs = [(meaning, meaning_of(meaning.field + unit)) for meaning, unit in named if unit]
-    agreed = [own.unit in {0, below.unit} for own, below in pairs if below]
-    return bool(agreed) and all(agreed) and not any(map(str.isdigit, "".join(cells)))
+        raise BrokenTextError(f"line {line}", f"expected quotes in pairs, around a whole cell: {error}") from error

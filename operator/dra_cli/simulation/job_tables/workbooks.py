@@ -5,7 +5,7 @@ import io
 import re
 import warnings
 from collections.abc import Iterable, Iterator, Sequence
-from datetime import datetime, time, timedelta
+from datetime import datetime, timedelta
 from functools import partial
 from pathlib import Path
 from zipfile import ZipFile
@@ -98,9 +98,6 @@ def _text(value: object, epoch: datetime) -> str:
             from openpyxl.utils.datetime import to_excel  # noqa: PLC0415  an extra
 
             return _text(timedelta(days=to_excel(value, epoch)), epoch)
-        case datetime() if value.time() == time():
-            # The time of day may be in a column of its own.
-            return str(value.date())
         case float():
             # With three decimals, the point could be a mark between thousands.
             return re.sub(r"\.[0-9]{3}$", r"\g<0>0", str(value))

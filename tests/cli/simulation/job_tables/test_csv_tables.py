@@ -1,6 +1,5 @@
 """A table means the same however it was saved, and a cell with two meanings is named, not guessed."""
 
-import gzip
 import random
 from datetime import UTC, datetime
 
@@ -24,19 +23,12 @@ SAVED = {
     "spaces after commas": TABLE.replace(",", ", "),
     "Windows": TABLE.replace("\n", "\r\n").encode("utf-8-sig"),
     "old Mac": TABLE.replace("\n", "\r"),
-    "Excel's Unicode text": TABLE.replace(",", "\t").encode("utf-16"),
-    "Excel's code page": f"sep=;\n{GERMAN}".encode("cp1252"),
-    "gzip": gzip.compress(TABLE.encode()),
+    "a hint for Excel": f"sep=;\n{GERMAN}",
     "a title": f'GPU jobs, "week 11\nExported;by;me\n\n{TABLE}',
     "empty rows and comments": f"{HEADER}\n,,,,\n{FIRST}  \n# the large one\n{SECOND},,,,\n",
     "letter case": f"NAME,Submit (s),Duration [S],GPUs,Team\n{FIRST}{SECOND.replace('vision', 'Vision')}",
-    "a row of units": "name,submit,duration,gpus,team\n,ms,s,-,\n"
-    + FIRST.replace("10", "10000")
-    + SECOND.replace("20", "20s"),
-    "totals": f"{TABLE}Total,30,52613.5,9,\n",
     "two files joined": f"{HEADER}{FIRST}\ufeff{HEADER}{SECOND}",
     "another order": f"{HEADER}{SECOND}{FIRST}",
-    "Markdown": "".join(f"| {line.replace(',', ' | ')} |\n" for line in TABLE.replace("team", "team\n---,---").split()),
     "a comment of two lines": f'{HEADER.strip()},note\n{FIRST.strip()},"one\nand, two"\n{SECOND}',
     "full-width digits": TABLE.replace(",8,", ",\uff18,"),
     "whole numbers with decimals": TABLE.replace(",8,", ",8.0,").replace("51348", "5.1348E+04"),
@@ -94,7 +86,8 @@ def test_a_table_means_the_same_however_it_was_saved(read, content):
         "14-03-2026 08:00",
         "3/14/26 8:00 AM",
         "14-MAR-26 08:00",
-        "March 14th, 2026 at 8:00 a.m.",
+        "March 14, 2026 8:00 am",
+        "14 Mar 2026 08:00:00",
         "Sat Mar 14 08:00:00 UTC 2026",
         "Sat, 14 Mar 2026 08:00:00 GMT",
         "1773475200",
@@ -107,12 +100,9 @@ def test_a_date_may_be_spelt_in_many_ways(read, text):
 @pytest.mark.parametrize(
     ("title", "text", "field", "value"),
     [
-        *(("duration", text, "duration", 5_400) for text in ("5400", "1:30:00", "1h30m", "1,5 H", "90 min", "PT1H30M")),
-        *(
-            ("duration", text, "duration", 93_784)
-            for text in ("1-02:03:04", "1 day, 2:03:04", "26:03:04", "1.02:03:04")
-        ),
-        ("duration", "1 hour and 30 minutes", "duration", 5_400),
+        *(("duration", text, "duration", 5_400) for text in ("5400", "1:30:00", "1h30m", "1,5 H", "90 min")),
+        *(("duration", text, "duration", 93_784) for text in ("1-02:03:04", "1 day, 2:03:04", "26:03:04")),
+        ("duration", "1 hour, 30 minutes", "duration", 5_400),
         ("Duration (h)", "1.5", "duration", 5_400),
         ("Duration in minutes", "90", "duration", 5_400),
         ("duration (h:mm)", "1:30", "duration", 5_400),
@@ -144,9 +134,15 @@ def test_a_cell_is_read_in_its_own_unit_or_that_of_its_column(read, title, text,
     ("title", "text", "said"),
     [
         ("submit", "03/04/2026", "day or the month first, and no other row decides: pass --date-order"),
-        ("submit", "2026-02-30 08:00", "a date and a time that exist"),
-        ("submit", "2026-03-14 08:00 CET", "expected a time such as"),
-        ("submit", "26-03-14", "expected a time such as"),
+        ("submit", "2026-02-30 08:00", "expected a date that exists"),
+        ("submit", "2026-03-14 24:00", "expected a date that exists"),
+        ("submit", "2026-03-14 13:00 PM", "expected a date that exists"),
+        ("submit", "2026-03-14 08.30", "expected a date that exists"),
+        ("submit", "08:00:00", "in one cell with its time"),
+        ("duration", "PT1H30M", "expected a duration such as"),
+        ("duration", "1.02:03:04", "expected a duration such as"),
+        ("submit", "2026-03-14 08:00 CET", "such as 2026-03-14 08:00:00"),
+        ("submit", "26-03-14", "such as 2026-03-14 08:00:00"),
         ("submit", "46095,33", "seconds or a spreadsheet's day"),
         ("submit", "20260314", "seconds or a date"),
         ("submit", "1773475200000", "submit_ms"),
@@ -215,7 +211,14 @@ def test_a_later_row_or_the_flag_says_which_mark_is_decimal(read, other, flags, 
         (column("duration", "2,5"), {"decimal": "point"}, "line 2: column 1 (duration)"),
         (TABLE.replace("1265.5", "1265,5"), {}, "line 2: expected 5 cells as in the header, got 6"),
         (TABLE.replace(",1,", ","), {}, "line 2: expected 5 cells as in the header, got 4"),
-        (TABLE.replace("speech", '"speech'), {}, "line 2: expected the quote that ends a cell"),
+        (TABLE.replace("speech", '"speech'), {}, "line 2: expected quotes in pairs"),
+        (TABLE.replace("speech", '"speech').replace("vision", '"vision'), {}, "line 2: expected quotes in pairs"),
+        (f"{TABLE}Total,30,52613.5,9,\n", {}, "line 4: expected a job, got a row of totals: delete it"),
+        (f"{HEADER}{FIRST}Subtotal:,10,1265.5,1,\n{SECOND}", {}, "line 3: expected a job, got a row of totals"),
+        ("submit,start,duration,gpus\n,,h,\n0,0,2,1\n", {}, "line 2: expected a job, got a row without a number"),
+        (f"```csv\n{TABLE}```\n", {}, "line 5: expected a job, got a row without a number"),
+        (TABLE.encode("cp1252"), {}, "line 2: expected text in UTF-8, got the byte 0xe9: save the file as UTF-8"),
+        ("Date,submit,duration_s,gpus\n2026-03-14,08:00:00,60,1\n", {}, "line 2: column 2 (submit): expected a date"),
         (TABLE.replace("gpus", "cards"), {}, "line 1: expected a column for the size (gpus, or AllocTRES), got name,"),
         (
             TABLE.replace("name", "num_gpu"),
@@ -238,11 +241,8 @@ def test_rows_that_disagree_and_broken_tables_are_refused_once(refusals, content
     assert line.startswith(said)
 
 
-def test_a_time_of_day_takes_its_day_from_another_column(read):
-    text = "Submit Date,Submit Time,duration_s,gpus\n15/03/2026,7:00 AM,60,1\n14/03/2026,08:00:00,60,1\n"
-
-    assert [row.submit for row in read(text).rows] == [EIGHT, EIGHT + 23 * 3_600]
-    assert "has no dates" in read(column("submit", "08:00:00")).notes[0]
+def test_a_job_with_a_date_may_be_named_like_a_total(read):
+    assert [row.name for row in read("name,submit,duration_s,gpus\nsum,2026-03-14,60,1\n").rows] == ["sum"]
 
 
 def test_each_wrong_row_is_named_up_to_twenty(refusals):
@@ -253,13 +253,10 @@ def test_each_wrong_row_is_named_up_to_twenty(refusals):
 
 
 def test_what_is_left_out_or_assumed_is_noted(read):
-    table = read(
-        "submit_s,duration,gpus per node,nodes,status,limt\n0,60,4,2,done,1h\n5,,8,1,Pending,1h\nSum,60,12,3,,\n"
-    )
+    table = read("submit_s,duration,gpus per node,nodes,status,limt\n0,60,4,2,done,1h\n5,,8,1,Pending,1h\n")
 
     assert [(row.gpus, row.nodes, row.place) for row in table.rows] == [(8, 2, "line 2")]
     assert table.notes == (
-        "line 4 is left out as a row of totals",
         "column 2 (duration) has no unit, and is read as seconds: for hours, end its name with (h)",
         "columns that are not read: limt",
         BACKLOG.format("8 GPUs"),

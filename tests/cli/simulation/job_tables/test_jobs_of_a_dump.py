@@ -115,7 +115,7 @@ def test_without_pods_the_template_and_the_start_of_the_job_are_used(write):
 
 
 def test_broken_json_is_not_taken_for_a_csv(write):
-    with pytest.raises(UnusableInputError, match="Markdown code fence"):
+    with pytest.raises(UnusableInputError, match="line 1, column 1: expected valid YAML"):
         read_job_table(write("jobs", f"```json\n{json.dumps(OBJECTS, indent=1)}\n```\n"))
 
 

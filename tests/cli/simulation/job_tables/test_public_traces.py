@@ -87,11 +87,6 @@ def test_a_trace_is_refused_with_the_flags_that_read_it(write, text, jobs):
     assert jobs_of(read_job_table(path, columns=columns)) == jobs
 
 
-def test_alibabas_tasks_need_their_header(write):
-    with pytest.raises(UnusableInputError, match=r"put pai_task_table\.header above it"):
-        read_job_table(write("pai_task_table.csv", TASK))
-
-
 def test_each_attempt_in_phillys_log_is_a_job(write):
     detail = [{"ip": name, "gpus": ["gpu0", "gpu1"]} for name in ("m1", "m2")]
     times = ((f"{HOUR}01:00", f"{HOUR}02:00"), (f"{HOUR}02:30", f"{HOUR}12:30"), (f"{HOUR}13:00", None))

@@ -98,7 +98,10 @@ def test_raw_columns_are_seconds_and_minutes(write):
         (OUTPUT.replace("mem=1T", "mem=lots"), r'line 8: column 12 \(AllocTRES\): .* got "mem=lots"'),
         (only("JobID", "Submit", "Elapsed"), "line 1: expected a column for the size"),
         (OUTPUT.partition("\n")[2], "line 1: expected a header, got a job: run sacct without --noheader"),
-        ("JobID           JobName  Partition\n------------ ---------- ----------\n", "fixed width: use `sacct"),
+        (
+            "JobID           JobName  Partition\n------------ ---------- ----------\n",
+            "the output of `sacct .* --parsable2",
+        ),
         ('{\n  "jobs": [], "meta": {}}', "sacct --json or --yaml: use `sacct --allusers --duplicates"),
         ('{"meta": {}, "jobs": []}', "sacct --json or --yaml"),
     ],

@@ -1,7 +1,7 @@
 """Tables of jobs in .xlsx files."""
 
 import sys
-from datetime import date, datetime, time, timedelta
+from datetime import datetime, time, timedelta
 from zipfile import ZIP_DEFLATED, ZipFile
 
 import pytest
@@ -44,7 +44,7 @@ def test_dates_durations_and_numbers_keep_their_values(file):
 
 
 def test_the_first_visible_sheet_with_jobs_is_read(file):
-    jobs = [["Date", *HEADER], [date(2026, 3, 2), time(8), 1, 2]]
+    jobs = [HEADER, [EIGHT, 1, 2]]
     book = book_of(Cover=[["Our jobs"]], Old=[HEADER, [EIGHT, 1, 8]], March=jobs, April=jobs)
     book["Old"].sheet_state = "hidden"
     book.save(file)
