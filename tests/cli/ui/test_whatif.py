@@ -30,7 +30,7 @@ from dra_cli.manifests.shipped_files import ROOT, WEB_VIEW_EXAMPLE
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.simulate import settings_of
 from dra_cli.simulation.whatif.manifest_effect import MOST_TRIES, answers
-from dra_cli.simulation.whatif.pasted_manifest import beside, pasted_objects
+from dra_cli.simulation.whatif.pasted_manifest import added_to_cluster, pasted_objects
 from dra_cli.simulation.whatif.question_and_answer import PodProspect, WhatIfDepth, WhatIfQuestion
 from dra_cli.simulation.whatif.runner import BUSY, MOST_ASKERS, REPLACED, WhatIfRunner
 from dra_cli.simulation.whatif.sample_manifests import SAMPLES, queue_sample, sample_text
@@ -78,7 +78,7 @@ def question(site, text, **more):
 
 def all_answers(site, text, **more):
     asked = question(site, text, **more)
-    return list(answers(asked, beside(pasted_objects(asked), asked.namespace, site.snapshot.objects)))
+    return list(answers(asked, added_to_cluster(pasted_objects(asked), asked.namespace, site.snapshot.objects)))
 
 
 def answer(site, *raws):

@@ -1,4 +1,7 @@
-"""Work in a copy of this process, which shares its memory and cannot change it. The caller must have no threads."""
+"""Runs a function in a forked process, which sees the caller's objects without a copy and cannot change them.
+
+The caller must have no threads: a lock that another thread holds at the fork would never be released in the child.
+"""
 
 import gc
 import os
@@ -10,7 +13,7 @@ from dra_cli.simulation.whatif.question_and_answer import OUT_OF_MEMORY
 
 
 class ForkEndedError(Exception):
-    """A copy has ended with this exit code, negative for a signal, instead of sending a value."""
+    """A fork has ended instead of sending a value. `code` is its exit code, negative for a signal."""
 
     def __init__(self, code: int) -> None:
         super().__init__(code)
@@ -18,15 +21,15 @@ class ForkEndedError(Exception):
 
 
 class Fork[T]:
-    """A process that sends the values of its `work` through the `pipe`."""
+    """A child process, started at once, that calls `work` and sends each value that it yields through the `pipe`."""
 
     def __init__(self, work: Callable[[], Iterable[T]]) -> None:
         self.pipe, sender = Pipe(duplex=False)
         self.pid = os.fork()
         if not self.pid:
             self.pipe.close()
-            # Freeing a whole cluster takes seconds.
-            os._exit(_exit_code(work, sender.send))
+            # A normal exit would first free every object of the cluster, which takes seconds.
+            os._exit(_run_and_send(work, sender.send))
         sender.close()
 
     def receive(self) -> T:
@@ -44,12 +47,13 @@ class Fork[T]:
         return value
 
     def wait(self) -> int:
-        """Return the exit code."""
+        """Wait for the process to end, and return its exit code."""
         self.pipe.close()
         return os.waitstatus_to_exitcode(os.waitpid(self.pid, 0)[1])
 
 
-def _exit_code[T](work: Callable[[], Iterable[T]], send: Callable[[T], None]) -> int:
+def _run_and_send[T](work: Callable[[], Iterable[T]], send: Callable[[T], None]) -> int:
+    """Do the work in the child, and return its exit code. If a fork of its own has failed, that code is passed on."""
     gc.disable()
     try:
         for value in work():
@@ -60,7 +64,7 @@ def _exit_code[T](work: Callable[[], Iterable[T]], send: Callable[[T], None]) ->
         return error.code if error.code > 0 else 128 - error.code
     except BrokenPipeError:
         return 1
-    except BaseException:  # noqa: BLE001  the copy must never return into the code of its parent
+    except BaseException:  # noqa: BLE001  the child must never return into the code of its parent
         traceback.print_exc()
         return 1
     return 0

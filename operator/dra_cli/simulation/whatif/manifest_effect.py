@@ -1,4 +1,7 @@
-"""Runs `dra simulate` on a cluster with and without a manifest, and reports the difference."""
+"""Simulates a cluster with and without a pasted manifest, and reports the difference.
+
+*Pasted* pods are those that the manifest has or that its workloads would create. *Waiting* pods were pending before.
+"""
 
 from argparse import Namespace
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -50,51 +53,63 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment, Nominated
 
 MOST_TRIES = 50_000
-"""Waiting pods times nodes. Above this, scheduling them takes many times as long as the manifest alone."""
-SHOWN = 5
+"""A backlog is long if waiting pods times nodes exceed this. It then takes far longer than the pasted pods alone."""
+MOST_NAMED = 5
+"""How many names a note lists."""
 
 
 def answers(question: WhatIfQuestion, loaded: RawManifests, warm: WarmCluster | None = None) -> Iterator[WhatIfAnswer]:
-    """Yield answers, each more complete than the one before, since the budget may end at any time.
+    """Yield ever more complete answers. The process may be killed at any time, and the user then sees the last one.
 
-    With a `warm` cluster each simulation runs in a copy of this process. Raises `UnusableInputError`.
+    1. `AHEAD`: the pasted pods are scheduled as if they were first in line. With a long backlog this is the last
+       answer, unless the question has `schedules_waiting`.
+    2. `IN_LINE`: they take their turn among the waiting pods.
+    3. `COMPARED`: a run without the manifest shows what it changes for others, and what would happen anyway.
+    4. If the manifest changes Queues, the same once more with the victims that go only after some time.
+
+    An answer that would add nothing is left out. `warm` is the cluster, built already; each simulation then runs in a
+    fork. Raises `UnusableInputError`.
     """
     manifests = _manifests(question, loaded)
-    if problems := [one for one in manifests.problems if one.file == PASTED]:
+    if problems := [problem for problem in manifests.problems if problem.file == PASTED]:
         raise UnusableInputError(*problems)
-    own, waiting = _own_and_waiting(manifests)
+    pasted, waiting = _pasted_and_waiting(manifests)
     changes = tuple(queue_changes(manifests))
-    # A workload often comes with a copy of its queue.
-    queues = {one.queue for one in changes} if own else _queue_names(loaded)
-    known = WhatIfAnswer(waiting=len(waiting), queues=changes)
+    # A workload often comes with an unchanged copy of its Queue, which is then not what the user asks about.
+    edited_queues = {change.queue for change in changes} if pasted else _queue_names(loaded)
+    blank = WhatIfAnswer(waiting=len(waiting), queues=changes)
 
-    def with_it(frozen: Sequence[Pod] = ()) -> Callable[[], _Result]:
-        return _begun(lambda: _Played(manifests, own, frozen, queues, warm).result(), warm)
+    def start_with_manifest(skipped: Sequence[Pod] = ()) -> _Started[_Result]:
+        return _start(lambda: _Run(manifests, pasted, skipped, edited_queues, warm).result(), warm)
 
-    def without_it(frozen: Sequence[Pod] = ()) -> Callable[[], _Result]:
-        return _begun(lambda: _Played(bare(), (), frozen, queues, warm).result(), warm)
+    def start_without_manifest(skipped: Sequence[Pod] = ()) -> _Started[_Result]:
+        return _start(lambda: _Run(unchanged(), (), skipped, edited_queues, warm).result(), warm)
 
     @cache
-    def bare() -> LoadedManifests:
-        if all(isinstance(value_of(one.raw), Queue) for one in loaded.manifests):
+    def unchanged() -> LoadedManifests:
+        if all(isinstance(value_of(manifest.raw), Queue) for manifest in loaded.manifests):
             return _with_former_queues(manifests)
         return _manifests(question, RawManifests(stored=loaded.stored))
 
-    is_long = len(waiting) * len(manifests.of(Node)) > MOST_TRIES
-    if waiting and (own or (queues and is_long)):
-        ahead, before = with_it(waiting), without_it(waiting) if queues and is_long else None
-        yield _answer(replace(known, depth=WhatIfDepth.AHEAD), ahead(), before() if before else None)
-        if is_long and not question.schedules_waiting:
+    is_backlog_long = len(waiting) * len(manifests.of(Node)) > MOST_TRIES
+    if waiting and (pasted or (edited_queues and is_backlog_long)):
+        # Both are started before either is awaited, so that the forks run at the same time.
+        run = start_with_manifest(skipped=waiting)
+        baseline = start_without_manifest(skipped=waiting) if edited_queues and is_backlog_long else None
+        yield _answer(replace(blank, depth=WhatIfDepth.AHEAD), run.result(), baseline.result() if baseline else None)
+        if is_backlog_long and not question.schedules_waiting:
             return
-    played = with_it()()
-    if not waiting and not played.victims:
-        yield _answer(known, played)
+    after = start_with_manifest().result()
+    if not waiting and not after.victims:
+        # No other pod is affected, so there is nothing to compare.
+        yield _answer(blank, after)
         return
-    # Without pods of its own, all that a manifest does shows only in the comparison.
-    if own:
-        yield _answer(replace(known, depth=WhatIfDepth.IN_LINE), played)
-    yield (compared := _answer(known, played, without_it()()))
-    yield from _with_later_victims(compared, manifests, bare(), warm) if queues else ()
+    # A manifest without pods, such as a Node or a Queue, shows its effect only in the comparison.
+    if pasted:
+        yield _answer(replace(blank, depth=WhatIfDepth.IN_LINE), after)
+    compared = _answer(blank, after, start_without_manifest().result())
+    yield compared
+    yield from _with_later_victims(compared, manifests, unchanged(), warm) if edited_queues else ()
 
 
 def _manifests(question: WhatIfQuestion, loaded: RawManifests) -> LoadedManifests:
@@ -103,13 +118,15 @@ def _manifests(question: WhatIfQuestion, loaded: RawManifests) -> LoadedManifest
 
 
 def _queue_names(loaded: RawManifests) -> set[str]:
-    return {value.name for one in loaded.manifests if isinstance(value := value_of(one.raw), Queue)}
+    return {value.name for manifest in loaded.manifests if isinstance(value := value_of(manifest.raw), Queue)}
 
 
 def _with_former_queues(manifests: LoadedManifests) -> LoadedManifests:
-    """Return the cluster as it is without the pasted Queues. No controller reads them, so none has to run again."""
+    """Return the cluster without the pasted Queues. No emulated controller reads Queues, so none has to run again."""
     kept = (
-        one for one in manifests.objects if not isinstance(one, Queue) or manifests.files[subject_of(one)] != PASTED
+        value
+        for value in manifests.objects
+        if not isinstance(value, Queue) or manifests.files[subject_of(value)] != PASTED
     )
     former = (queue for queue, _ in manifests.queue_edits())
     return replace(manifests, objects=in_order((*kept, *former)), replaced=())
@@ -118,16 +135,22 @@ def _with_former_queues(manifests: LoadedManifests) -> LoadedManifests:
 def _with_later_victims(
     answer: WhatIfAnswer, manifests: LoadedManifests, unchanged: LoadedManifests, warm: WarmCluster | None
 ) -> Iterator[WhatIfAnswer]:
-    """Yield the answer with the pods that `dra simulate` names for the change, if time makes a difference."""
+    """Yield the answer with the victims of a preview, unless they are the same.
 
-    def changed() -> tuple[float, list[tuple[str, WhatIfVictim]]]:
-        found = preview(manifests, warm=warm)
-        by_pod = sorted(found.evictions, key=lambda one: one.eviction.pod.key)
-        return found.seconds, [(one.eviction.pod.metadata.uid, _victim(one.eviction, one.queue)) for one in by_pod]
+    The other simulations decide one moment. A preview lets time pass, as `dra simulate` does for a changed Queue, and
+    so also finds the pods that are protected for a while. Those that go in that time without the manifest are left out.
+    """
 
-    seconds, victims = _begun(changed, warm)()
-    anyway = _begun(lambda: preview(unchanged, seconds=seconds, warm=warm).times, warm)() if victims else {}
-    if (caused := tuple(victim for uid, victim in victims if uid not in anyway)) != answer.victims:
+    def duration_and_victims() -> tuple[float, list[tuple[str, WhatIfVictim]]]:
+        previewed = preview(manifests, warm=warm)
+        by_pod = sorted(previewed.evictions, key=lambda row: row.eviction.pod.key)
+        return previewed.seconds, [(row.eviction.pod.metadata.uid, _victim(row.eviction, row.queue)) for row in by_pod]
+
+    seconds, victims = _start(duration_and_victims, warm).result()
+    evicted_anyway = (
+        _start(lambda: preview(unchanged, seconds=seconds, warm=warm).times, warm).result() if victims else {}
+    )
+    if (caused := tuple(victim for uid, victim in victims if uid not in evicted_anyway)) != answer.victims:
         yield replace(answer, victims=caused)
 
 
@@ -141,112 +164,134 @@ def _victim(eviction: PodEviction, queue: str) -> WhatIfVictim:
     )
 
 
-def _pasted_pods(manifests: LoadedManifests) -> set[ObjectKey]:
-    return {one.key for one, file in manifests.files.items() if file == PASTED and one.kind == KIND_NAMES[Pod]}
+def _pasted_pod_keys(manifests: LoadedManifests) -> set[ObjectKey]:
+    files = manifests.files.items()
+    return {subject.key for subject, file in files if file == PASTED and subject.kind == KIND_NAMES[Pod]}
 
 
-def _own_and_waiting(manifests: LoadedManifests) -> tuple[list[Pod], list[Pod]]:
-    """Return the pods of the manifest, and those that wait already."""
-    pasted = _pasted_pods(manifests)
-    names = {key.name for key in pasted}
-    own, waiting, schedulers = [], [], manifests.settings.scheduler_names
+def _pasted_and_waiting(manifests: LoadedManifests) -> tuple[list[Pod], list[Pod]]:
+    """Return the pods of the manifest, and the other pods that wait for this scheduler."""
+    keys = _pasted_pod_keys(manifests)
+    names = {key.name for key in keys}
+    pasted, waiting, schedulers = [], [], manifests.settings.scheduler_names
     for pod in manifests.of(Pod):
-        if pod.metadata.name in names and pod.key in pasted:
-            own.append(pod)
+        if pod.metadata.name in names and pod.key in keys:
+            pasted.append(pod)
         elif not (pod.spec.node_name or pod.is_finished) and pod.spec.scheduler_name in schedulers:
             waiting.append(pod)
-    return own, waiting
+    return pasted, waiting
 
 
 class _Result(NamedTuple):
-    """A simulation as plain values. `others` has prospect and message of the pods that wait already."""
+    """The outcome of a simulation, as plain values that a fork can send to its parent."""
 
     pods: tuple[PastedPods, ...]
     others: Mapping[ObjectKey, tuple[PodProspect, str]]
-    own: frozenset[ObjectKey]
+    """The prospect and the message of each waiting pod that had a turn."""
+    pasted: frozenset[ObjectKey]
     victims: tuple[WhatIfVictim, ...]
     spared: dict[str, int]
     node_claims: Table
     nominees: Sequence[Collection[ObjectKey]]
-    """The pods of each row of `node_claims`."""
+    """For each row of `node_claims`, the pods that wait for that NodeClaim."""
     notes: tuple[str, ...]
 
 
-def _begun[T](play: Callable[[], T], warm: WarmCluster | None) -> Callable[[], T]:
-    """Return a function that waits for the result. A simulation uses the warm cluster up, so it gets a copy."""
-    return play if warm is None else Fork(lambda: (play(),)).result
+class _Started[T](NamedTuple):
+    """A simulation whose `result` waits until it is there."""
+
+    result: Callable[[], T]
 
 
-def _answer(known: WhatIfAnswer, played: _Result, before: _Result | None = None) -> WhatIfAnswer:
-    """Return what is due to the manifest. Without the result from `before` it, that is what its own pods cause."""
+def _start[T](simulation: Callable[[], T], warm: WarmCluster | None) -> _Started[T]:
+    """Start it in a fork, since it changes the warm cluster. Without one, it runs here when its result is asked for."""
+    return _Started(simulation if warm is None else Fork(lambda: (simulation(),)).result)
+
+
+def _answer(blank: WhatIfAnswer, after: _Result, before: _Result | None = None) -> WhatIfAnswer:
+    """Fill in the answer with what the manifest causes, given the results with it (`after`) and without it (`before`).
+
+    If `before` is not known, only the victims and NodeClaims of the pasted pods themselves count as caused.
+    """
     others = tuple(
-        OtherPod(pod=key, before=earlier, after=now[0], message=now[1])
+        OtherPod(pod=key, before=earlier, after=later[0], message=later[1])
         for key, (earlier, _) in (before.others if before else {}).items()
-        if (now := played.others.get(key)) and now[0] is not earlier
+        if (later := after.others.get(key)) and later[0] is not earlier
     )
-    served, names = played.own | {one.pod for one in others}, set(map(str, played.own))
-    anyway = {one.pod for one in (before or played).victims}
-    claims = zip(played.node_claims.rows, played.nominees, strict=True)
+    affected, pasted_names = after.pasted | {other.pod for other in others}, set(map(str, after.pasted))
+    evicted_anyway = {victim.pod for victim in (before or after).victims}
+    victims = (
+        victim for victim in after.victims if victim.preemptor in pasted_names or victim.pod not in evicted_anyway
+    )
+    rows = zip(after.node_claims.rows, after.nominees, strict=True)
     return replace(
-        known,
-        pods=played.pods,
-        victims=tuple(one for one in played.victims if one.preemptor in names or one.pod not in anyway),
-        spared=played.spared,
-        node_claims=replace(played.node_claims, rows=tuple(row for row, pods in claims if not served.isdisjoint(pods))),
+        blank,
+        pods=after.pods,
+        victims=tuple(victims),
+        spared=after.spared,
+        node_claims=replace(after.node_claims, rows=tuple(row for row, pods in rows if not affected.isdisjoint(pods))),
         others=others,
-        tried=len(played.others),
-        notes=played.notes,
+        tried=len(after.others),
+        notes=after.notes,
     )
 
 
-class _Played:
-    """One simulation. `own` are the pods of the manifest. Of those `frozen`, the first in `queues` get a turn."""
+class _Run:
+    """A simulation, run by the constructor. The `skipped` pods get no turn, except the first in edited queues."""
 
     def __init__(
         self,
         manifests: LoadedManifests,
-        own: Sequence[Pod],
-        frozen: Sequence[Pod],
-        queues: AbstractSet[str],
+        pasted: Sequence[Pod],
+        skipped: Sequence[Pod],
+        edited_queues: AbstractSet[str],
         warm: WarmCluster | None,
     ) -> None:
         # No time passes here, so a delay would hide the victims.
         settings = replace(manifests.settings, eviction=replace(manifests.settings.eviction, reclaim_delay_seconds=0.0))
-        self._manifests, self._own = replace(manifests, settings=settings), own
-        self.simulation = found = simulate(self._manifests, frozen=partial(_skipped, frozen, queues), warm=warm)
-        outcomes: tuple[Assignment | PodCondition, ...] = (*found.assignments, *found.nominations, *found.pending)
-        self.outcomes = {one.pod.key: one for one in outcomes}
-        self._message_of = message_maker(found.cluster)
+        self._manifests, self._pasted = replace(manifests, settings=settings), pasted
+        frozen = partial(_without_first_jobs, skipped, edited_queues)
+        self.simulation = simulation = simulate(self._manifests, frozen=frozen, warm=warm)
+        outcomes: tuple[Assignment | PodCondition, ...] = (
+            *simulation.assignments,
+            *simulation.nominations,
+            *simulation.pending,
+        )
+        self.outcomes = {outcome.pod.key: outcome for outcome in outcomes}
+        self._message_of = message_maker(simulation.cluster)
 
     def result(self) -> _Result:
-        found, own = self.simulation, frozenset(pod.key for pod in self._own)
-        names = set(map(str, own))
-        searches = [one for one in found.choices if one.victims and names.intersection(one.pods)]
+        simulation, cluster = self.simulation, self.simulation.cluster
+        pasted = frozenset(pod.key for pod in self._pasted)
+        names = set(map(str, pasted))
+        searches = [choice for choice in simulation.choices if choice.victims and names.intersection(choice.pods)]
         result = _Result(
-            pods=self._pods(),
+            pods=self._pasted_rows(),
             others={
                 key: (
-                    _prospect(one),
-                    f"on node {one.node}" if isinstance(one, Assignment) else self._message_of(one),
+                    _prospect(outcome),
+                    f"on node {outcome.node}" if isinstance(outcome, Assignment) else self._message_of(outcome),
                 )
-                for key, one in self.outcomes.items()
-                if key not in own
+                for key, outcome in self.outcomes.items()
+                if key not in pasted
             },
-            own=own,
-            victims=tuple(_victim(one, charged_queue(found.cluster, one.pod)) for one in found.evictions),
+            pasted=pasted,
+            victims=tuple(_victim(eviction, charged_queue(cluster, eviction.pod)) for eviction in simulation.evictions),
             spared=searches[-1].spared if searches else {},
-            node_claims=claims_table(found.node_claims, Catalogue(found.cluster)),
-            nominees=[[one.key for one in nominees_of(claim)] for claim in found.node_claims],
-            notes=tuple(_notes(self._manifests, self._own, found.cluster)),
+            node_claims=claims_table(simulation.node_claims, Catalogue(cluster)),
+            nominees=[[nominee.key for nominee in nominees_of(node_claim)] for node_claim in simulation.node_claims],
+            notes=tuple(_notes(self._manifests, self._pasted, cluster)),
         )
-        waits = wait_summaries(found, self._own, self._manifests.settings.eviction)
+        waits = wait_summaries(simulation, self._pasted, self._manifests.settings.eviction)
         return result._replace(pods=tuple(replace(row, wait=waits.get(row.pod)) for row in result.pods))
 
-    def _pods(self) -> tuple[PastedPods, ...]:
+    def _pasted_rows(self) -> tuple[PastedPods, ...]:
+        """Return a row for each pod that gets a place. The others share one if workload and message are the same."""
         cluster = self.simulation.cluster
-        promised = {one.assignment.pod.key: one.assignment for one in cluster.placements.promised()}
+        promised = {promise.assignment.pod.key: promise.assignment for promise in cluster.placements.promised()}
         rows: dict[object, list[PastedPods]] = {}
-        for pod in sorted(self._own, key=lambda one: (len(one.key.name), one.key)):
+        # Shorter names first, so that worker-2 comes before worker-10.
+        for pod in sorted(self._pasted, key=lambda pod: (len(pod.key.name), pod.key)):
             outcome, job = self.outcomes.get(pod.key), cluster.jobs.job_of(pod)
             row = PastedPods(
                 pod=pod.key, prospect=_prospect(outcome), queue=job.charged_queue if cluster.queues else ""
@@ -261,13 +306,13 @@ class _Played:
             elif outcome is not None and not isinstance(outcome, Assignment):
                 row = replace(row, message=self._message_of(outcome))
             owner = pod.metadata.controller
-            same = (owner.uid if owner else job.key, row.message) if row.message else pod.key
-            rows.setdefault(same, []).append(row)
+            row_key = (owner.uid if owner else job.key, row.message) if row.message else pod.key
+            rows.setdefault(row_key, []).append(row)
         return tuple(replace(first, more=len(others)) for first, *others in rows.values())
 
 
-def _skipped(waiting: Sequence[Pod], queues: AbstractSet[str], cluster: Cluster) -> Sequence[Pod]:
-    """Return the waiting pods but for the first jobs in or below these queues, as many as `MOST_TRIES` allows."""
+def _without_first_jobs(waiting: Sequence[Pod], queues: AbstractSet[str], cluster: Cluster) -> Sequence[Pod]:
+    """Return the waiting pods less the first jobs in or below these queues: one job, and more up to `MOST_TRIES`."""
     if not queues:
         return waiting
     jobs: dict[JobKey, list[Pod]] = {}
@@ -299,21 +344,23 @@ def _why_unseen(pod: Pod, cluster: Cluster) -> str:
     return "It is not pending: it has finished, is being deleted, or has no turn yet."
 
 
-def _notes(manifests: LoadedManifests, own: Sequence[Pod], cluster: Cluster) -> Iterator[str]:
-    """Yield what of the manifest has no effect on the answer, or would be refused by the API server."""
+def _notes(manifests: LoadedManifests, pasted: Sequence[Pod], cluster: Cluster) -> Iterator[str]:
+    """Yield a note on each part of the manifest that the simulation ignores or the API server would refuse."""
     subjects = [subject for subject, file in manifests.files.items() if file == PASTED]
-    part = replace(
+    pasted_part = replace(
         manifests,
-        objects=tuple(own),
-        unknown=tuple(one for one in manifests.unknown if manifests.files.get(one.subject) == PASTED),
-        left_out=tuple(one for one in manifests.left_out if one.file == PASTED),
+        objects=tuple(pasted),
+        unknown=tuple(field for field in manifests.unknown if manifests.files.get(field.subject) == PASTED),
+        left_out=tuple(problem for problem in manifests.left_out if problem.file == PASTED),
     )
-    yield from map(str, (*manifests.warnings, *(one for one in manifests.stored_anyway if one.file == PASTED)))
-    yield from map(str, ignored_parts(part, cluster))
+    yield from map(
+        str, (*manifests.warnings, *(problem for problem in manifests.stored_anyway if problem.file == PASTED))
+    )
+    yield from map(str, ignored_parts(pasted_part, cluster))
     if manifests.ignored:
-        yield f"Ignored, since the scheduler does not read them: {in_short(list(manifests.ignored), SHOWN)}"
-    known = {subject.key.name for subject in manifests.files if subject.kind == "Namespace"}
-    if known and (missing := sorted({one.key.namespace for one in subjects} - known - {""})):
-        yield f"The cluster has no namespace {in_short(missing, SHOWN)}."
-    if any(one.kind == KIND_NAMES[DeviceTaintRule] for one in subjects):
+        yield f"Ignored, since the scheduler does not read them: {in_short(list(manifests.ignored), MOST_NAMED)}"
+    namespaces = {subject.key.name for subject in manifests.files if subject.kind == "Namespace"}
+    if namespaces and (missing := sorted({subject.key.namespace for subject in subjects} - namespaces - {""})):
+        yield f"The cluster has no namespace {in_short(missing, MOST_NAMED)}."
+    if any(subject.kind == KIND_NAMES[DeviceTaintRule] for subject in subjects):
         yield "Evictions for a NoExecute taint are not played here; dra simulate --evict shows them."

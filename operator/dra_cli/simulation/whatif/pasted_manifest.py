@@ -24,15 +24,15 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.wire import KubernetesObject, UnknownKindError, read
 
 MOST_PASTED_PODS = 10_000
-_NEVER_SHARED = (Pod, PodGroup, ResourceClaim, Node, *CONTROLLERS)
-"""Of the other kinds, a manifest often repeats what the cluster has: a template, a class."""
+_NEVER_REPEATED = (Pod, PodGroup, ResourceClaim, Node, *CONTROLLERS)
+"""These kinds need a new name. Of any other, such as a DeviceClass, a manifest may repeat what the cluster has."""
 
 
 def pasted_objects(question: WhatIfQuestion) -> RawManifests:
-    """Return the objects of the text. Raises `UnusableInputError` for all that is wrong in any cluster."""
+    """Return the objects of the text. Raises `UnusableInputError` for mistakes that do not depend on the cluster."""
     text = question.text.encode(errors="replace").decode("utf-8-sig").replace("\r\n", "\n")
     loaded, settings = load_text(PASTED, text), simulated_settings(**given_settings(question.arguments))
-    loaded = replace(loaded, manifests=tuple(map(_as_written, loaded.manifests)))
+    loaded = replace(loaded, manifests=tuple(map(_without_queue_uid, loaded.manifests)))
     alone = complete(loaded, question.namespace, settings=settings, most_pods=MOST_PASTED_PODS)
     if alone.problems:
         raise UnusableInputError(*alone.problems)
@@ -41,12 +41,12 @@ def pasted_objects(question: WhatIfQuestion) -> RawManifests:
     return loaded
 
 
-def beside(loaded: RawManifests, namespace: str, stored: Sequence[KubernetesObject]) -> RawManifests:
-    """Return the cluster with the pasted objects that it lacks, and Queues that are to replace its own.
+def added_to_cluster(loaded: RawManifests, namespace: str, stored: Sequence[KubernetesObject]) -> RawManifests:
+    """Return the `stored` objects together with the pasted ones. A pasted Queue replaces that of the same name.
 
-    Raises `UnusableInputError` if another name is taken.
+    A mere copy of a stored object is dropped. Raises `UnusableInputError` if any other has a name or UID that is taken.
     """
-    named = [one.raw for one in map(Names(namespace).complete, loaded.manifests)]
+    named = [manifest.raw for manifest in map(Names(namespace).complete, loaded.manifests)]
     cluster = _Existing(stored, {str(metadata_of(raw).get("name")) for raw in named})
     new, problems = [], list[InputProblem]()
     for manifest, raw in zip(loaded.manifests, named, strict=True):
@@ -60,15 +60,18 @@ def beside(loaded: RawManifests, namespace: str, stored: Sequence[KubernetesObje
     return replace(loaded, manifests=tuple(new), stored=stored)
 
 
-def _as_written(manifest: Manifest) -> Manifest:
-    """Return an edited copy of a Queue without its UID, with which it would count as validated by a server."""
+def _without_queue_uid(manifest: Manifest) -> Manifest:
+    """Drop the UID of a Queue that was copied from the cluster. With it, the user's edits would not be validated."""
     if manifest.raw.get("kind") != KIND_NAMES[Queue] or "uid" not in (metadata := metadata_of(manifest.raw)):
         return manifest
     return replace(manifest, raw={**manifest.raw, "metadata": {key: metadata[key] for key in metadata if key != "uid"}})
 
 
 class _Existing:
-    """Which UIDs and `names` are taken. A JobSet, for one, is known only as the owner of other objects."""
+    """The cluster's UIDs, and its objects that have one of the pasted `names`.
+
+    Owners count too, since kinds that the scheduler does not read, such as JobSets, show only in owner references.
+    """
 
     def __init__(self, stored: Sequence[KubernetesObject], names: Container[str]) -> None:
         self._objects = {subject_of(value): value for value in stored if value.metadata.name in names}
@@ -86,8 +89,12 @@ class _Existing:
 
     def has_equal(self, raw: Mapping[str, object]) -> bool:
         value = value_of(raw)
-        there = None if value is None or isinstance(value, _NEVER_SHARED) else self._objects.get(subject_of(value))
-        return there is not None and value is not None and _bare(there) == _bare(value)
+        stored = None if value is None or isinstance(value, _NEVER_REPEATED) else self._objects.get(subject_of(value))
+        return (
+            stored is not None
+            and value is not None
+            and _without_metadata_and_status(stored) == _without_metadata_and_status(value)
+        )
 
     def clashes(self, raw: Mapping[str, object]) -> Iterator[InputProblem]:
         metadata, value = raw.get("metadata"), value_of(raw)
@@ -110,7 +117,6 @@ def value_of(raw: Mapping[str, object]) -> KubernetesObject | None:
     return None
 
 
-def _bare(value: KubernetesObject) -> list[object]:
-    """Return what the author of an object decides."""
+def _without_metadata_and_status(value: KubernetesObject) -> list[object]:
     fields = (getattr(value, name) for name in value.__struct_fields__ if name != "status")
-    return [one for one in fields if not isinstance(one, ObjectMeta)]
+    return [field for field in fields if not isinstance(field, ObjectMeta)]

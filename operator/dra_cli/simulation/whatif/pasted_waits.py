@@ -16,27 +16,29 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionSettings
 
-MOST_EXPLAINED = 5
+MOST_EXPLAINED_WORKLOADS = 5
 EFFORT = 4 * PAGE_EFFORT
-"""A what-if holds up no page, so it may try more remedies."""
+"""How hard remedies are searched for. It is more than on a job's page, since this process delays no other page."""
 
 
-def wait_summaries(found: Simulation, pods: Sequence[Pod], eviction: EvictionSettings) -> dict[ObjectKey, WaitSummary]:
-    """Return, by pod, the summary of its workload. As on a job's page, nothing is searched in a large cluster."""
-    cluster, left = found.cluster, {one.pod.key for one in found.pending}
+def wait_summaries(
+    simulation: Simulation, pods: Sequence[Pod], eviction: EvictionSettings
+) -> dict[ObjectKey, WaitSummary]:
+    """Return for each pending pod why its workload waits. In a large cluster, no remedy or place in line is sought."""
+    cluster, pending = simulation.cluster, {condition.pod.key for condition in simulation.pending}
     workloads: dict[object, list[Pod]] = {}
-    for pod in (cluster.pod(one.key) for one in pods if one.key in left):
+    for pod in (cluster.pod(pasted.key) for pasted in pods if pasted.key in pending):
         if pod is not None and cluster.is_pending(pod):
             member, owner = cluster.jobs.membership(pod), pod.metadata.controller
             workloads.setdefault(member.job if member else owner.uid if owner else pod.key, []).append(pod)
-    kept, now = ExplainCache(cluster), time_of(max(cluster.reservations.now, found.start))
+    cache, now = ExplainCache(cluster), time_of(max(cluster.reservations.now, simulation.start))
     is_small = len(cluster.placements.pods) + len(cluster.nodes) <= MOST_SEARCHED_OBJECTS
     summaries: dict[ObjectKey, WaitSummary] = {}
-    for members in list(workloads.values())[:MOST_EXPLAINED]:
-        lead = most_telling(kept, members)
-        # The loop has searched for victims, and found none.
-        explanation = explain_briefly(kept, lead, now, None)
-        explanation = replace(explanation, line=position_row(cluster, lead, now)) if is_small else explanation
-        summary = wait_summary(kept, explanation, now, eviction, siblings=members, effort=EFFORT * is_small)
-        summaries |= dict.fromkeys((one.key for one in members), summary)
+    for members in list(workloads.values())[:MOST_EXPLAINED_WORKLOADS]:
+        example = most_telling(cache, members)
+        # Without settings for evictions it does not repeat the simulation's search for victims, which found none.
+        explanation = explain_briefly(cache, example, now, None)
+        explanation = replace(explanation, line=position_row(cluster, example, now)) if is_small else explanation
+        summary = wait_summary(cache, explanation, now, eviction, siblings=members, effort=EFFORT * is_small)
+        summaries |= dict.fromkeys((pod.key for pod in members), summary)
     return summaries

@@ -12,15 +12,16 @@ from dra_cli.terminal.problems import InputProblem
 from dra_scheduling.model.ids import ObjectKey
 
 PASTED = "manifest"
-"""What messages call the pasted text. It is never opened as a file."""
+"""The file name that marks the pasted objects, and that messages show. No such file is ever opened."""
 OUT_OF_MEMORY = 3
-"""The exit code of a child process that has reached its limit."""
+"""The exit code of a child process that has reached its limit of memory."""
 
 
 class WhatIfQuestion(msgspec.Struct, frozen=True, kw_only=True):
-    """A manifest for a `namespace` at a time. `arguments` are the flags that stand for the scheduler's settings.
+    """What if this `text` were applied in a `namespace`, at the time `now`?
 
-    With `schedules_waiting` the jobs that wait already are scheduled even in a large cluster.
+    `arguments` are the flags of `dra ui`, which give the scheduler's settings. With `schedules_waiting`, the jobs that
+    wait already are simulated too, even if there are so many that this takes long.
     """
 
     text: str
@@ -43,18 +44,18 @@ class PodProspect(Enum):
 
 
 class WhatIfDepth(Enum):
-    """How much has been played."""
+    """How complete an answer is."""
 
     AHEAD = "ahead"
     """The pasted pods and the first jobs of changed queues were scheduled. Other waiting jobs were skipped."""
     IN_LINE = "in-line"
     """All were scheduled in queue order, as in `dra simulate`."""
     COMPARED = "compared"
-    """It is also known what changes for the other jobs."""
+    """A second simulation, without the manifest, has also shown what changes for the other jobs."""
 
 
 class PastedPods(msgspec.Struct, frozen=True, kw_only=True):
-    """A pod of the manifest, and so many `more` of its job that have the same prospect for the same reason."""
+    """A row of the answer: a pod of the manifest, and how many `more` of its workload have the same message."""
 
     pod: ObjectKey
     more: int = 0
@@ -90,16 +91,16 @@ class OtherPod(msgspec.Struct, frozen=True, kw_only=True):
 class WhatIfAnswer(msgspec.Struct, frozen=True, kw_only=True):
     """What the manifest changes. With `problems` or a `failure` nothing else is known.
 
-    `spared` counts the running pods that a search for victims left alone, by why.
+    `spared` counts the running pods that a search for victims left alone, by the reason for that.
     """
 
     problems: tuple[InputProblem, ...] = ()
     failure: str = ""
     depth: WhatIfDepth = WhatIfDepth.COMPARED
     waiting: int = 0
-    """The pods that wait already."""
+    """How many pods were pending before the manifest."""
     tried: int = 0
-    """Those of them that had a turn."""
+    """How many of those the simulation tried to place."""
     queues: tuple[QueueChange, ...] = ()
     pods: tuple[PastedPods, ...] = ()
     victims: tuple[WhatIfVictim, ...] = ()
@@ -110,4 +111,4 @@ class WhatIfAnswer(msgspec.Struct, frozen=True, kw_only=True):
 
     def count(self, *prospects: PodProspect) -> int:
         """Return how many pods of the manifest have one of these prospects; without any, how many there are."""
-        return sum(1 + one.more for one in self.pods if not prospects or one.prospect in prospects)
+        return sum(1 + row.more for row in self.pods if not prospects or row.prospect in prospects)

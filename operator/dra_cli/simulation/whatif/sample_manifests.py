@@ -1,4 +1,4 @@
-"""Manifests to start from, with the names that the cluster at hand has."""
+"""The samples that the page offers to start from, filled in with the cluster's own classes, queues and priorities."""
 
 import json
 import re
@@ -80,7 +80,7 @@ metadata:
 
 
 class SampleManifest(NamedTuple):
-    """A workload that ends with the key of its pod spec, whose pods ask for so many `devices` each."""
+    """A workload whose pods ask for so many `devices` each. `head` is its YAML up to where `POD_SPEC` is appended."""
 
     title: str
     head: str
@@ -101,23 +101,27 @@ def sample_text(sample: SampleManifest, snapshot: Snapshot, queue: str = "") -> 
     classes = sorted(key.name for key in snapshot.by_key(DeviceClass))
     gpus = [name for name in classes if snapshot.settings.gpu.lists_class(name)]
     queues = snapshot.by_key(Queue).values()
-    leaves = sorted({one.metadata.name for one in queues} - {one.spec.parent_queue for one in queues})
+    leaves = sorted({stored.metadata.name for stored in queues} - {stored.spec.parent_queue for stored in queues})
     queue = queue or (DEFAULT_QUEUE if DEFAULT_QUEUE in leaves else next(iter(leaves), ""))
-    ranked = snapshot.by_key(PriorityClass).values() if sample.is_urgent else ()
-    priorities = [(one.value, one.metadata.name) for one in ranked if one.metadata.name not in BUILT_IN_PRIORITIES]
-    priority = f"priorityClassName: {_scalar(max(priorities)[1])}\n" if priorities else ""
+    priority_classes = snapshot.by_key(PriorityClass).values() if sample.is_urgent else ()
+    priorities = [
+        (priority_class.value, priority_class.metadata.name)
+        for priority_class in priority_classes
+        if priority_class.metadata.name not in BUILT_IN_PRIORITIES
+    ]
+    priority = f"priorityClassName: {_yaml_string(max(priorities)[1])}\n" if priorities else ""
     if sample.is_urgent and not priorities:
         priority = "priority: 1000\n"
-    head = sample.head.format(labels=f"  labels: {{{QUEUE_LABEL}: {_scalar(queue)}}}\n" if queue else "")
-    spec = POD_SPEC.format(scheduler=_scalar(min(snapshot.arguments.scheduler_names)), priority=priority)
+    head = sample.head.format(labels=f"  labels: {{{QUEUE_LABEL}: {_yaml_string(queue)}}}\n" if queue else "")
+    spec = POD_SPEC.format(scheduler=_yaml_string(min(snapshot.arguments.scheduler_names)), priority=priority)
     indent = " " * (head.splitlines()[-1].index("spec:") + 2)
-    template = TEMPLATE.format(device_class=_scalar([*gpus, *classes, "gpu.nvidia.com"][0]), count=sample.devices)
+    template = TEMPLATE.format(device_class=_yaml_string([*gpus, *classes, "gpu.nvidia.com"][0]), count=sample.devices)
     return template + head + "".join(indent + line for line in spec.splitlines(keepends=True))
 
 
 def queue_sample(snapshot: Snapshot, queue: str = "") -> str:
     """Return this Queue, or else that of the newest pod without a place, with twice its quota and limit of GPUs."""
-    cluster, queues = snapshot.cluster, {key.name: one for key, one in snapshot.by_key(Queue).items()}
+    cluster, queues = snapshot.cluster, {key.name: stored for key, stored in snapshot.by_key(Queue).items()}
     waiting = (pod for pod in cluster.pending() if nominated_nodeclaim(cluster, pod) is None)
     newest = sorted(waiting, key=lambda pod: pod.metadata.creation_timestamp, reverse=True)
     names = chain((cluster.jobs.job_of(pod).queue for pod in newest), sorted(queues))
@@ -125,18 +129,18 @@ def queue_sample(snapshot: Snapshot, queue: str = "") -> str:
     old = queues.get(name, Queue(ObjectMeta(name=name)))
     resources = old.spec.resources or QueueResources()
     gpu = resources.gpu or QueueResource(limit=NO_LIMIT, over_quota_weight=1)
-    quota, limit = (one if one == NO_LIMIT else max(2 * one, LEAST_GPUS) for one in (gpu.quota, limit_of(gpu)))
+    quota, limit = (gpus if gpus == NO_LIMIT else max(2 * gpus, LEAST_GPUS) for gpus in (gpu.quota, limit_of(gpu)))
     spec = replace(old.spec, resources=replace(resources, gpu=replace(gpu, quota=quota, limit=limit)))
     metadata = ObjectMeta(name=name, labels=old.metadata.labels, annotations=old.metadata.annotations)
     text = StringIO()
-    write_yaml(json.loads(json.dumps(write(Queue(metadata, spec))), parse_float=_number), text)
+    write_yaml(json.loads(json.dumps(write(Queue(metadata, spec))), parse_float=_int_if_whole), text)
     return text.getvalue()
 
 
-def _number(text: str) -> float:
+def _int_if_whole(text: str) -> float:
     return int(number) if (number := float(text)).is_integer() else number
 
 
-def _scalar(name: str) -> str:
-    """Return a name as YAML: in quotes, unless it can be nothing but text."""
+def _yaml_string(name: str) -> str:
+    """Return a name as YAML, in quotes if it might be read as something else, as `no`, `null` or `1e3` would."""
     return name if re.fullmatch(r"[a-z](?=.*[-.]|.{5})[-.a-z0-9]*", name) else json.dumps(name)

@@ -1,6 +1,6 @@
 """What the runner of what-ifs and its worker send each other.
 
-The worker gets the settings that the flags give, and then requests. For each `Ask` it writes the line `BEGUN`, a line
+The worker first gets the scheduler's settings, and then requests. For each `Ask` it writes the line `BEGUN`, a line
 of JSON for each answer, and `ENDED` with an exit code.
 """
 
@@ -28,7 +28,7 @@ class Forget(NamedTuple):
 
 
 class Ask(NamedTuple):
-    """A question about the objects so far, with its budget."""
+    """A question about the objects so far, and the seconds that it may take."""
 
     question: WhatIfQuestion
     seconds: float
@@ -38,7 +38,7 @@ class Signal(Enum):
     """A request without a value."""
 
     COMPLETE = auto()
-    """The objects so far are a state of the cluster."""
+    """All changes of an update have been sent, so the worker can fill its caches."""
     STOP = auto()
     """End the last question, if it still runs."""
 
