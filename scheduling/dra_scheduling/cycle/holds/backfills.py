@@ -1,6 +1,7 @@
-"""Finds the pods that got reserved room by their own estimate, and have outlived it. The reserving job may evict them.
+"""Finds the pods that got reserved room by their own estimate, and have outlived it.
 
-Otherwise a pod could declare five minutes, run for days, and keep that job waiting beside idle GPUs.
+A pod *backfills* if it uses reserved room because it will end before the reserving job can start. That job may evict
+one that overruns. Otherwise a pod could declare five minutes, run for days, and keep the job waiting beside idle GPUs.
 """
 
 from math import inf
@@ -32,10 +33,12 @@ def backfill_estimate(cluster: Cluster, pod: Pod, terms: ReservationTerms, now: 
 
 def with_overruns(cluster: Cluster, known: Backfills | None, now: float) -> tuple[Backfills | None, float]:
     """Return the backfills that still run, and the earliest time at which they can have another overrun."""
-    at, jobs = cluster.placements, cluster.jobs
-    estimates = {uid: seconds for uid, seconds in known.estimates.items() if at.takes_room(uid)} if known else {}
+    placements, jobs = cluster.placements, cluster.jobs
+    estimates = (
+        {uid: seconds for uid, seconds in known.estimates.items() if placements.takes_room(uid)} if known else {}
+    )
     runs: dict[JobKey | str, list[Pod]] = {}
-    for pod in filter(None, map(at.pod_with, estimates)):
+    for pod in filter(None, map(placements.pod_with, estimates)):
         if not (job := jobs.job_of(pod)).is_one_run:
             runs[pod.metadata.uid] = [pod]
         elif job.key not in runs:

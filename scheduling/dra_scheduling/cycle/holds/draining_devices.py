@@ -1,6 +1,8 @@
-"""The devices, CPUs and memory that a job reserves besides its own, while nobody knows which will be free first.
+"""Finds what a job has to reserve on a node beyond its own devices, CPUs and memory.
 
-If they were left over, overlapping small pods could keep them busy for as long as the job awaits an older pod.
+Where the ends of pods are unknown, nobody knows which devices will be free first, so all that could serve are
+*drained*: no new pod gets them. Otherwise overlapping small pods could keep them busy while the
+job awaits an older pod.
 """
 
 from collections import Counter
@@ -31,11 +33,13 @@ def devices_to_drain(
     for node in room.awaited:
         if not (uncertain := times.uncertain_resources(room, node)):
             continue
-        state, placed = cluster.nodes[node], [one for one in room.assignments if one.node == node]
-        asked = sum((Counter(charge_of(one.pod, one.of_node).amounts) for one in placed), Counter[str]())
+        state, placed = cluster.nodes[node], [place for place in room.assignments if place.node == node]
+        asked = sum((Counter(charge_of(place.pod, place.of_node).amounts) for place in placed), Counter[str]())
         short = (name for name in asked if name in state.offered and asked[name] > state.free.get(name, 0))
         amounts = {
-            one: state.allocatable[one] for one in short if (DEVICES if is_extended_name(one) else one) in uncertain
+            name: state.allocatable[name]
+            for name in short
+            if (DEVICES if is_extended_name(name) else name) in uncertain
         }
         lacking = list(_lacking(cluster, preemptor, state, placed)) if DEVICES in uncertain else []
         names = _usable_later(cluster, preemptor, times, state, lacking) if lacking else []
@@ -49,8 +53,13 @@ def _lacking(
 ) -> Iterator[DeviceCriteria]:
     """Yield the criteria whose chosen devices are busy, unless the free ones would do as well."""
     pools = {pool: pool.free_devices(cluster.ledger) for pool in cluster.pools.on_node(state.place)}
-    own = {result.device_id for one in placed for each in allocations_of(one) for result in each.devices.results}
-    needs = (one.needs.on(state.offered, cluster.classes) for one in preemptor.classes)
+    own = {
+        result.device_id
+        for place in placed
+        for allocation in allocations_of(place)
+        for result in allocation.devices.results
+    }
+    needs = (pod_class.needs.on(state.offered, cluster.classes) for pod_class in preemptor.classes)
     for query in (need.query for need in needs if isinstance(need, ExtendedNeed) and need.query):
         fits = isinstance(survey(query, state.place, cluster.pools, cluster.ledger), Chosen)
         for criteria in query.all_criteria:
@@ -65,7 +74,7 @@ def _usable_later(
     cluster: Cluster, preemptor: Preemptor, times: RoomTimes, state: NodeState, lacking: Sequence[DeviceCriteria]
 ) -> list[str]:
     """Return the devices that these criteria could get once only the staying pods are left."""
-    leaving = [one.occupant for one in times.ends_on(state.place.name)]
+    leaving = [end.occupant for end in times.ends_on(state.place.name)]
     with cluster.statement() as statement:
         trials = Trials(cluster, statement, preemptor.pods, SearchBudget(steps=TRIAL_STEPS))
         trials.evict_only(leaving)

@@ -1,4 +1,7 @@
-"""The book of holds as a part of the loop: its expiry, its wake-up, its snapshot, and who writes its objects."""
+"""Ends holds whose time is up or whose place is gone, and wakes the pods that could use the room.
+
+It also puts the holds into a snapshot, and decides when this replica begins to write the HoldSets.
+"""
 
 from collections.abc import Iterable, Mapping
 
@@ -65,9 +68,9 @@ class HoldEnds(LoopPart):
 
     def saved(self) -> Mapping[str, object]:
         """Return the held places and reservations. Cool-downs and whole nodes are in the state of their own parts."""
-        own = (one for one in self._book if one.pod or one.reservation or one.quota or one.queue or one.size)
-        places = sorted(own, key=lambda one: one.key)
+        own = (hold for hold in self._book if hold.pod or hold.reservation or hold.quota or hold.queue or hold.size)
+        places = sorted(own, key=lambda hold: hold.key)
         return {"holds": tuple(places), "writes_holds": self._stored.is_writing}
 
     def _end_unusable(self, holds: Iterable[Hold]) -> None:
-        self._book.end(*(one for one in holds if one.pod and not keeps_place(self._cluster, one)))
+        self._book.end(*(hold for hold in holds if hold.pod and not keeps_place(self._cluster, hold)))

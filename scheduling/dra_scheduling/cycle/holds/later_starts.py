@@ -1,7 +1,7 @@
 """Chooses whether a job reserves the nodes that are open now, or waits for the end of a maintenance.
 
-A large job may fit only once closed nodes have opened. If it reserved nothing until then, younger jobs would fill the
-other nodes meanwhile, and it would wait for those too.
+An *opening* is the time at which a maintenance of some nodes ends. A large job may fit only then. If it reserved
+nothing until then, younger jobs would fill the other nodes meanwhile, and it would wait for those too.
 """
 
 from collections.abc import Callable, Iterator
@@ -12,11 +12,11 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.victims.room_times import HORIZON_SECONDS, FreeRoom
 
 MOST_OPENINGS = 4
-"""Of more times at which nodes open, the first few and the last are counted."""
+"""So many openings are compared: the earliest ones, and the last."""
 
 
 def starts_to_try(cluster: Cluster, now: float, count: Callable[[float], FreeRoom | None]) -> Iterator[float]:
-    """Yield the times before which the job would not start, the best first; minus infinity for the open nodes.
+    """Yield the openings that the job could wait for, the best first; minus infinity stands for not waiting.
 
     `count` returns the room for such a time. Open nodes come first unless they are known to be free later.
     """
@@ -45,7 +45,9 @@ def worth_keeping(cluster: Cluster, room: FreeRoom) -> FreeRoom | None:
     """Return the part of a room that pods are to be kept off; None if there is none, or if it needs no opening."""
     if _opened_nodes(cluster, room).isdisjoint(room.pods) or not (kept := _kept_nodes(cluster, room)):
         return None
-    return room._replace(pods={one: room.pods[one] for one in kept}, awaited={one: room.awaited[one] for one in kept})
+    return room._replace(
+        pods={node: room.pods[node] for node in kept}, awaited={node: room.awaited[node] for node in kept}
+    )
 
 
 def _kept_nodes(cluster: Cluster, room: FreeRoom) -> list[str]:

@@ -1,5 +1,6 @@
-"""Lends held places to their beneficiaries for an attempt. Each pod that gets a place uses up one of them.
+"""Frees held places for the pods that they are held for, while these have their attempt.
 
+Such a place is *lent*: each pod that is placed uses one up, and the others are held again afterwards.
 A pod is lent one place, not all of its group's: it could take a part of two, and leave the rest of neither usable.
 """
 
@@ -31,9 +32,9 @@ class _Place(NamedTuple):
 
 
 _MATCH_KEYS: tuple[Callable[[_Place], Hashable], ...] = (
-    lambda one: (one.beneficiary, one.subgroup, one.pod.metadata.name),
-    lambda one: (one.beneficiary, one.subgroup, pod_requests(one.pod), one.pod.spec.resource_claims),
-    lambda one: (one.beneficiary, one.subgroup),
+    lambda place: (place.beneficiary, place.subgroup, place.pod.metadata.name),
+    lambda place: (place.beneficiary, place.subgroup, pod_requests(place.pod), place.pod.spec.resource_claims),
+    lambda place: (place.beneficiary, place.subgroup),
 )
 """What a pod and its place have in common, the closest match first."""
 
@@ -46,25 +47,25 @@ def places_for(cluster: Cluster, pods: Sequence[Pod]) -> Mapping[str, Hold]:
     if (kept := helper_hold(cluster, pods[0])) is not None:
         return {pods[0].metadata.uid: kept}
     job = jobs.job_of(pods[0])
-    owners = [one for one in dict.fromkeys(map(controller_of, pods)) if book.has_for(one)]
+    owners = [owner for owner in dict.fromkeys(map(controller_of, pods)) if book.has_for(owner)]
     if not owners and not book.has_for(job.key):
         return NOTHING_LENT
     leaves = {leaf.name for leaf in job.root.leaves()}
-    holds = [one for beneficiary in (job.key, *owners) for one in book.held_for(beneficiary)]
+    holds = [hold for beneficiary in (job.key, *owners) for hold in book.held_for(beneficiary)]
     # Free places come first, then those whose pod is terminating, then those of later moves. A pod that was lent an
     # occupied place would wait although another of its job is free.
-    holds.sort(key=lambda one: (stays := _is_pod_there(cluster, one), stays and not is_leaving(cluster, one.id)))
+    holds.sort(key=lambda hold: (stays := _is_pod_there(cluster, hold), stays and not is_leaving(cluster, hold.id)))
     held = [
-        (_Place(one.pod, one.beneficiary, one.subgroup if one.subgroup in leaves else None), one)
-        for one in holds
-        if one.pod is not None
+        (_Place(hold.pod, hold.beneficiary, hold.subgroup if hold.subgroup in leaves else None), hold)
+        for hold in holds
+        if hold.pod is not None
     ]
     found: dict[str, Hold] = {}
     _match([_Place(pod, job.key, jobs.leaf_of(job, pod)) for pod in pods], held, found)
     # A subgroup can come back under another name, as a replica of Ray does. Its pods would find no place if the names
     # had to match.
     _match([_Place(pod, job.key, None) for pod in pods], held, found)
-    of_owners = [(place._replace(subgroup=None), one) for place, one in held]
+    of_owners = [(place._replace(subgroup=None), hold) for place, hold in held]
     _match([_Place(pod, controller_of(pod), None) for pod in pods], of_owners, found)
     return found
 
@@ -74,12 +75,12 @@ def _is_pod_there(cluster: Cluster, hold: Hold) -> bool:
 
 
 def _match(pods: Sequence[_Place], held: Sequence[tuple[_Place, Hold]], found: dict[str, Hold]) -> None:
-    """Add to `found` a hold for each pod that has none, as far as there are equal ones."""
+    """Add to `found` a hold for each pod that has none, as far as a key of `_MATCH_KEYS` matches one."""
     for match_key in _MATCH_KEYS:
         if len(found) in {len(pods), len(held)}:
             return
-        taken = {one.key for one in found.values()}
-        free = grouped((match_key(place), one) for place, one in reversed(held) if one.key not in taken)
+        taken = {hold.key for hold in found.values()}
+        free = grouped((match_key(place), hold) for place, hold in reversed(held) if hold.key not in taken)
         for place in pods:
             if place.pod.metadata.uid not in found and (alike := free.get(match_key(place))):
                 found[place.pod.metadata.uid] = alike.pop()
@@ -128,8 +129,8 @@ def lent_by_trial(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[None]:
     by_job = grouped_by(pods if cluster.holds else (), lambda pod: cluster.jobs.job_of(pod).key)
     lent: list[Hold] = []
     with ExitStack() as quotas:
-        for some in by_job.values():
-            if places := places_for(cluster, some):
+        for members in by_job.values():
+            if places := places_for(cluster, members):
                 quotas.enter_context(_keeping_quota(cluster, places))
                 cluster.holds.lift(places.values())
                 lent += places.values()
@@ -140,7 +141,7 @@ def lent_by_trial(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[None]:
 
 
 def take_back(cluster: Cluster, lent: Sequence[Hold], pods: Sequence[Pod]) -> bool:
-    """Hold the places again, but one for each pod that has a place now; return whether any was used up."""
+    """Hold the lent places again, less one for each pod that was placed; return whether any was used up."""
     left = {hold.key: hold for hold in lent}
     on_node = grouped_by(lent, lambda hold: hold.node)
     plans = [plan.assignment for pod in pods if (plan := cluster.placements.plan_of(pod.metadata.uid))]
@@ -149,7 +150,7 @@ def take_back(cluster: Cluster, lent: Sequence[Hold], pods: Sequence[Pod]) -> bo
         return bool(lent)
     # Pods that were placed on a held node choose first. Otherwise a pod that went elsewhere could use up their hold,
     # and the wrong place would stay held.
-    for place in sorted(plans, key=lambda one: one.node not in on_node):
+    for place in sorted(plans, key=lambda planned: planned.node not in on_node):
         here = [hold for hold in on_node.get(place.node, ()) if hold.key in left]
         cluster.holds.end(left.pop(_most_alike(cluster, here or list(left.values()), place).key))
     cluster.holds.put(*left.values())
@@ -157,11 +158,11 @@ def take_back(cluster: Cluster, lent: Sequence[Hold], pods: Sequence[Pod]) -> bo
 
 
 def _most_alike(cluster: Cluster, holds: Sequence[Hold], place: Assignment) -> Hold:
-    devices = {device for one in allocations_of(place) for device in held_by("", one).everything}
+    devices = {device for allocation in allocations_of(place) for device in held_by("", allocation).everything}
     leaf = cluster.jobs.leaf_of(cluster.jobs.job_of(place.pod), place.pod)
 
     def match_key(hold: Hold) -> tuple[int, bool]:
-        held = (device for one in hold.allocations.values() for device in held_by("", one).everything)
+        held = (device for allocation in hold.allocations.values() for device in held_by("", allocation).everything)
         return len(devices.intersection(held)), hold.subgroup == leaf
 
     return max(holds, key=match_key)

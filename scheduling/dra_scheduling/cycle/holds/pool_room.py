@@ -54,15 +54,20 @@ class RoomAndLimits(NamedTuple):
 
 
 class _Step(NamedTuple):
-    """At that time the `awaited` pods have left a node. With a `claim` the node is removed, otherwise it is used."""
+    """At that time the `awaited` pods have left a node.
+
+    With a `node_claim` the node is then removed, which frees its part of the limits. Otherwise the job uses it.
+    """
 
     time: float
     node: str
     awaited: Sequence[PodEnd] = ()
-    claim: NodeClaim | None = None
+    node_claim: NodeClaim | None = None
 
 
 class _Plan(NamedTuple):
+    """The job's pods on existing nodes, and by NodePool what its new nodes take of the limits."""
+
     on_nodes: list[Nomination]
     amounts: dict[str, Counter[str]]
 
@@ -72,22 +77,22 @@ class PoolRoom:
 
     def __init__(self, cluster: Cluster, preemptor: Preemptor, times: RoomTimes, now: float) -> None:
         self._cluster, self._preemptor, self._times, self._now = cluster, preemptor, times, now
-        self._templates = {one.name: one for one in cluster.inventory.templates() if one.limits}
+        self._templates = {template.name: template for template in cluster.inventory.templates() if template.limits}
         self._limits, hold = Limits(cluster), cluster.reservations.quotas.get(preemptor.job.key)
         self.is_kept = bool(hold and hold.node_pools)
-        """Whether the job has such room. It keeps it after the nodes have gone, until it has new ones."""
+        """Whether the job has reserved in a NodePool already. That lasts until it has its new nodes."""
 
     def soonest(self, closed: Collection[str]) -> RoomAndLimits | None:
         """Return the room that is free first without the `closed` nodes, None if no limit is what the job waits for."""
         job = self._preemptor.job
         if not self._templates or (job.is_gang and awaits_nodes(self._cluster, job)):
             return None
-        removals = [one for one in self._removals() if one.node not in closed]
+        removals = [step for step in self._removals() if step.node not in closed]
         if not removals and not self.is_kept:
             return None
-        own, tried = {one.node for one in self._cluster.reservations.holds_of(job.key)}, list[list[_Step]]()
-        for steps in self._ways(removals, closed):
-            steps.sort(key=lambda one: (one.time, one.node not in own, len(one.awaited), one.node))
+        own, tried = {hold.node for hold in self._cluster.reservations.holds_of(job.key)}, list[list[_Step]]()
+        for steps in self._step_lists(removals, closed):
+            steps.sort(key=lambda step: (step.time, step.node not in own, len(step.awaited), step.node))
             if steps not in tried and (found := self._first_served(steps, closed)):
                 return found
             tried.append(steps)
@@ -95,10 +100,10 @@ class PoolRoom:
 
     def with_limits(self, room: FreeRoom, closed: Collection[str]) -> RoomAndLimits:
         """Return a gang's room with the free part of the limits that its new nodes need, unless that is taken."""
-        steps = [_Step(room.time, node, some) for node, some in room.awaited.items()]
+        steps = [_Step(room.time, node, awaited) for node, awaited in room.awaited.items()]
         if not self._templates or (plan := self._plan(steps, closed)) is None:
             return RoomAndLimits(room)
-        # In a pool of one instance type, a node that is launched for others serves the gang as well. A claim on that
+        # In a pool of one instance type, a node that is launched for others serves the gang as well. To reserve that
         # limit would only delay them.
         mixed = (name for name in plan.amounts if self._cluster.inventory.table(self._templates[name]).machines[1:])
         pools = (ReservedPool(name=name, amounts=dict(plan.amounts[name])) for name in sorted(mixed))
@@ -112,13 +117,13 @@ class PoolRoom:
     def is_taken(self, room: RoomAndLimits) -> bool:
         """Whether another job has reserved in one of the room's NodePools.
 
-        Each of two such jobs would be kept out by the other's claim, and neither would get its nodes.
+        Each of two such jobs would be kept out by the other's reservation, and neither would get its nodes.
         """
-        names, key = {one.name for one in room.node_pools}, self._preemptor.job.key
+        names, key = {pool.name for pool in room.node_pools}, self._preemptor.job.key
         others = (hold for job, hold in self._cluster.reservations.quotas.items() if job != key)
-        return any(one.name in names for hold in others for one in hold.node_pools)
+        return any(pool.name in names for hold in others for pool in hold.node_pools)
 
-    def _ways(self, removals: list[_Step], closed: Collection[str]) -> Iterator[list[_Step]]:
+    def _step_lists(self, removals: list[_Step], closed: Collection[str]) -> Iterator[list[_Step]]:
         """Yield lists of steps that may free enough room, the most economical first.
 
         A gang tries to use present nodes before it has them removed. Counting takes nodes with shares or partitions for
@@ -126,47 +131,51 @@ class PoolRoom:
         """
         times, whole = self._times, list[_Step]()
         if self._preemptor.count > 1:
-            slots = {node: some for node, some in times.slots().items() if some and node not in closed}
-            useless = [one for one in removals if one.node not in slots]
-            yield useless + [_Step(one.time, node, one.awaited) for node, some in slots.items() for one in some]
+            slots = {node: on_node for node, on_node in times.slots().items() if on_node and node not in closed}
+            useless = [step for step in removals if step.node not in slots]
+            yield useless + [
+                _Step(slot.time, node, slot.awaited) for node, on_node in slots.items() for slot in on_node
+            ]
             ends = {node: times.ends_on(node) for node in slots}
-            whole = [_Step(some[-1].time, node, tuple(some)) for node, some in ends.items() if some]
+            whole = [_Step(on_node[-1].time, node, tuple(on_node)) for node, on_node in ends.items() if on_node]
             yield useless + whole
-        removed = {one.node for one in removals}
-        yield removals + [one for one in whole if one.node not in removed]
+        removed = {step.node for step in removals}
+        yield removals + [step for step in whole if step.node not in removed]
 
     def _removals(self) -> Iterator[_Step]:
+        """Yield a step for each node of a NodePool with limits that is going, or will be removed once it is empty."""
         cluster, now = self._cluster, self._now
         shrinking = {name for name in self._templates if _removes_empty_nodes(cluster.inventory.pools[name], now)}
         kept = held_nodes(cluster) if shrinking else {}
-        for _, claim in sorted(cluster.inventory.claims.items()):
-            if claim.metadata.labels.get(NODE_POOL_LABEL) not in shrinking or not is_own(claim):
+        for _, node_claim in sorted(cluster.inventory.claims.items()):
+            if node_claim.metadata.labels.get(NODE_POOL_LABEL) not in shrinking or not is_own(node_claim):
                 continue
-            if is_to_go(claim):
-                if now <= (seconds_of(claim.metadata.deletion_timestamp) or now) + LONGEST_REMOVAL_SECONDS:
-                    yield _Step(-inf, claim.status.node_name, (), claim)
-            elif claim.status.node_name not in kept and (step := self._emptied(claim)):
+            if is_to_go(node_claim):
+                if now <= (seconds_of(node_claim.metadata.deletion_timestamp) or now) + LONGEST_REMOVAL_SECONDS:
+                    yield _Step(-inf, node_claim.status.node_name, (), node_claim)
+            elif node_claim.status.node_name not in kept and (step := self._removal_of(node_claim)):
                 yield step
 
-    def _emptied(self, claim: NodeClaim) -> _Step | None:
+    def _removal_of(self, node_claim: NodeClaim) -> _Step | None:
         """Return when the pods that are on a node or wait for it have ended, None if it will stay."""
-        cluster, now, node = self._cluster, self._now, claim.status.node_name
+        cluster, now, node = self._cluster, self._now, node_claim.status.node_name
         state = cluster.nodes.get(node)
-        if is_protected(claim.metadata) or (state and is_protected(state.node.metadata)):
+        if is_protected(node_claim.metadata) or (state and is_protected(state.node.metadata)):
             return None
-        awaited = [one for one in self._times.ends_on(node) if is_drained_from(one.occupant.pod)] if state else []
-        leaving, ends = {one.occupant.uid for one in awaited}, [one.time for one in awaited]
+        awaited = [end for end in self._times.ends_on(node) if is_drained_from(end.occupant.pod)] if state else []
+        leaving, ends = {end.occupant.uid for end in awaited}, [end.time for end in awaited]
         for pod in cluster.placements.pods_on(node) if state else ():
             if pod.metadata.uid not in leaving and (is_drained_from(pod) or asks_to_stay(pod, now)):
                 return None
-        for pod in filter(cluster.is_pending, cluster.nominated_pods(claim)):
+        for pod in filter(cluster.is_pending, cluster.nominated_pods(node_claim)):
             end, is_member = end_of(cluster.jobs, pod, now), cluster.jobs.job_of(pod).key == self._preemptor.job.key
             if is_member or (end is None and endless_from(cluster.jobs, pod, now) < now):
                 return None
             ends.append(end.time if end else inf)
-        return _Step(max(ends, default=-inf), node, awaited, claim)
+        return _Step(max(ends, default=-inf), node, awaited, node_claim)
 
     def _first_served(self, steps: Sequence[_Step], closed: Collection[str]) -> RoomAndLimits | None:
+        """Return the room after the fewest of these steps, in their order, with which a plan serves the job."""
         plan_after = cache(lambda count: self._plan(steps[:count], closed))
         if plan_after(len(steps)) is None:
             return None
@@ -174,55 +183,64 @@ class PoolRoom:
         return self._room(plan, steps[:least]) if (plan := plan_after(least)) else None
 
     def _plan(self, steps: Sequence[_Step], closed: Collection[str]) -> _Plan | None:
+        """Return the plan for the job as if these steps had happened; None if it does not place enough pods."""
         cluster, pods = self._cluster, self._preemptor.pods
-        claims = frozenset(one.claim.name for one in steps if one.claim)
-        shut = {node for node in (*closed, *(one.node for one in steps if one.claim)) if node in cluster.nodes}
-        ends = [end for some in {one.node: one.awaited for one in steps}.values() for end in some]
+        node_claims = frozenset(step.node_claim.name for step in steps if step.node_claim)
+        unusable = {
+            node for node in (*closed, *(step.node for step in steps if step.node_claim)) if node in cluster.nodes
+        }
+        ends = [end for awaited in {step.node: step.awaited for step in steps}.values() for end in awaited]
         options = PlanOptions(now=time_of(self._now // 1), budget=SearchBudget(steps=TRIAL_STEPS))
         with cluster.statement() as statement:
             for end in ends:
                 end.occupant.evict(statement)
-            for node in sorted(shut):
+            for node in sorted(unusable):
                 statement.close(node)
             known = PendingChanges.of(cluster, now=options.now, may_exceed=False)
-            flying = tuple(one for one in known.in_flight if one.name not in claims)
-            known = replace(known, closed=known.closed | shut, in_flight=flying)
-            planner = Planner(cluster, options, known, self._limits.without(frozenset(), claims))
+            launching = tuple(in_flight for in_flight in known.in_flight if in_flight.name not in node_claims)
+            known = replace(known, closed=known.closed | unusable, in_flight=launching)
+            planner = Planner(cluster, options, known, self._limits.without(frozenset(), node_claims))
             result, amounts = planner.run(pods), dict[str, Counter[str]]()
             for host in planner.opened:
                 if template := self._templates.get(host.spec.node_pool):
                     amounts.setdefault(template.name, Counter()).update(self._limits.least_of(template, host))
         self._times.steps += result.search_steps + EVICTION_STEPS * len(ends) + PLACEMENT_STEPS * result.questions
         is_served = len(result.nominations) >= self._preemptor.count
-        return _Plan([one for one in result.nominations if one.node], amounts) if is_served else None
+        return (
+            _Plan([nomination for nomination in result.nominations if nomination.node], amounts) if is_served else None
+        )
 
     def _room(self, plan: _Plan, steps: Sequence[_Step]) -> RoomAndLimits | None:
-        cluster, leaving = self._cluster, {one.node: one.awaited for one in steps}
-        pods, pools = dict(Counter(one.node for one in plan.on_nodes)), list[ReservedPool]()
+        cluster, leaving = self._cluster, {step.node: step.awaited for step in steps}
+        pods, pools = dict(Counter(nomination.node for nomination in plan.on_nodes)), list[ReservedPool]()
         for name, amounts in sorted(plan.amounts.items()):
-            going = self._needed(self._templates[name], amounts, [one.claim for one in steps if one.claim])
-            names = tuple(sorted(one.name for one in going))
+            going = self._to_remove(
+                self._templates[name], amounts, [step.node_claim for step in steps if step.node_claim]
+            )
+            names = tuple(sorted(node_claim.name for node_claim in going))
             pools.append(ReservedPool(name=name, amounts=dict(amounts), node_claims=names))
-            nodes = (one.status.node_name for one in going if not is_to_go(one))
+            nodes = (node_claim.status.node_name for node_claim in going if not is_to_go(node_claim))
             pods |= {node: 0 for node in nodes if node in cluster.nodes}
-        if not pools or not (self.is_kept or (pods and any(one.node_claims for one in pools))):
+        if not pools or not (self.is_kept or (pods and any(pool.node_claims for pool in pools))):
             return None
         awaited = {node: leaving.get(node, ()) for node in pods}
-        placed = placed_after(cluster, plan.on_nodes, [one for some in awaited.values() for one in some])
+        placed = placed_after(cluster, plan.on_nodes, [end for ends in awaited.values() for end in ends])
         found = RoomAndLimits(FreeRoom(pods, awaited, placed, is_counted=False), tuple(pools))
         return found if len(placed) == len(plan.on_nodes) else None
 
-    def _needed(self, template: PoolTemplate, amounts: Counter[str], claims: Sequence[NodeClaim]) -> list[NodeClaim]:
+    def _to_remove(
+        self, template: PoolTemplate, amounts: Counter[str], node_claims: Sequence[NodeClaim]
+    ) -> list[NodeClaim]:
         """Return those of the NodeClaims that have to go for these amounts. The last ones are spared first."""
-        spare, found = self._limits.total_of(template, claims), list[NodeClaim]()
+        spare, found = self._limits.total_of(template, node_claims), list[NodeClaim]()
         spare.update(self._limits.left_of(template, self._cluster.inventory.table(template)))
         spare.subtract(amounts)
-        for claim in reversed(claims):
-            size = self._limits.total_of(template, (claim,))
+        for node_claim in reversed(node_claims):
+            size = self._limits.total_of(template, (node_claim,))
             if all(amount <= spare[name] for name, amount in size.items()):
                 spare.subtract(size)
             else:
-                found.append(claim)
+                found.append(node_claim)
         return found
 
 

@@ -46,7 +46,7 @@ class QueueEdits(LoopPart):
             return
         hold = self._book.get(hold_key(QUEUE_SPEC, old.name))
         if hold or before.defined != after.defined:
-            self._keep_definitions(one.name for one in (*before.defined, *after.defined))
+            self._keep_definitions(resource.name for resource in (*before.defined, *after.defined))
         is_harmful = change.is_removed or after.parent != before.parent or after.errors or any(slipped(after, before))
         if not (hold or is_harmful) or tree.terms(old.name).errors:
             return
@@ -91,9 +91,9 @@ class QueueEdits(LoopPart):
         """Only a leader is sure to have seen all Queues, so a follower reviews just the holds that it has made."""
         holds, is_writing = self._book.of_kind(QUEUE_SPEC), self._cluster.stored_holds.is_writing
         self._awaits_takeover, self._is_match_put_off = bool(holds) and not is_writing, False
-        self._made.intersection_update(one.id for one in holds)
+        self._made.intersection_update(hold.id for hold in holds)
         may_match = is_edited or (is_writing and now >= self._next_match)
-        for hold in [one for one in holds if one.id in self._made] if self._awaits_takeover else holds:
+        for hold in [hold for hold in holds if hold.id in self._made] if self._awaits_takeover else holds:
             self._follow(self._with_needed_definitions(hold, now, may_match=may_match), now)
 
     def _with_needed_definitions(self, hold: Hold, now: float, *, may_match: bool) -> Hold:
@@ -147,7 +147,7 @@ def _defining(resource: DeviceResource) -> Queue:
         resource.capacity,
         resource.counter,
         node_selector=dict(resource.node_selector),
-        selectors=tuple(DeviceSelector(CELDeviceSelector(one)) for one in resource.selectors),
+        selectors=tuple(DeviceSelector(CELDeviceSelector(expression)) for expression in resource.selectors),
     )
     metadata = ObjectMeta(name=DEFINITION + resource.name, annotations={UNMATCHED_MODELS: resource.name})
     return Queue(metadata, QueueSpec(device_resources=(entry,)))
@@ -159,14 +159,14 @@ def _stored(queue: Queue, spec: QueueSpec) -> Queue:
 
 def _valid_resources(terms: QueueTerms) -> set[str]:
     """Return the resources in whose entries no field is invalid."""
-    bad = [f"{one.path}." for one in terms.errors]
-    return {name for name, path in terms.paths.items() if not any(one.startswith(f"{path}.") for one in bad)}
+    bad = [f"{error.path}." for error in terms.errors]
+    return {name for name, path in terms.paths.items() if not any(invalid.startswith(f"{path}.") for invalid in bad)}
 
 
 def _with_entries_of(queue: Queue, other: Queue, resources: Collection[str], parent: str) -> QueueSpec:
     """Return the queue's spec below this parent, with another version's entries of some resources."""
-    entries = [one for _, one in device_quotas(other)[0] if one.name in resources]
-    entries += (one for _, one in device_quotas(queue)[0] if one.name not in resources)
+    entries = [entry for _, entry in device_quotas(other)[0] if entry.name in resources]
+    entries += (entry for _, entry in device_quotas(queue)[0] if entry.name not in resources)
     own = queue.spec.resources
     if built_in := {
         name: getattr(other.spec.resources, name, None) for name in BUILT_IN_RESOURCES if name in resources

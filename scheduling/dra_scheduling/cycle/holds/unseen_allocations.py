@@ -30,8 +30,8 @@ class UnseenAllocations(LoopPart):
         """`in_flight` is a live view of the UIDs of the pods whose decisions are being written."""
         self._cluster, self._book, self._seconds = cluster, cluster.holds, seconds
         self._in_flight = in_flight
-        self._over = dict(state.released_claims)
-        """By the UID of a pod that takes room, its claims that have released it already."""
+        self._released = dict(state.released_claims)
+        """By the UID of a pod that takes room, its claims that were allocated and no longer list it as a consumer."""
         self._dropped = set(state.dropped_decisions)
         """The UIDs of the pods whose last decision was dropped. The watch may yet show its BindRequest."""
         self._unanswered = dict(state.unanswered_holds)
@@ -40,7 +40,7 @@ class UnseenAllocations(LoopPart):
     def saved(self) -> Mapping[str, object]:
         """Return what is known of the allocations that are not to come."""
         return {
-            "released_claims": dict(self._over),
+            "released_claims": dict(self._released),
             "dropped_decisions": tuple(sorted(self._dropped)),
             "unanswered_holds": dict(self._unanswered),
         }
@@ -52,7 +52,7 @@ class UnseenAllocations(LoopPart):
         if type(before) is Pod and type(value) is Pod:
             if change.is_removed or value.is_finished or value.metadata.uid != before.metadata.uid:
                 self._hold(before, change.now)
-                self._over.pop(before.metadata.uid, None)
+                self._released.pop(before.metadata.uid, None)
                 self._dropped.discard(before.metadata.uid)
         elif change.is_removed and isinstance(value, BindRequest):
             pod = self._cluster.pod(value.pod_key)
@@ -67,8 +67,10 @@ class UnseenAllocations(LoopPart):
         value = change.value
         if isinstance(value, ResourceClaim):
             self._claim_changed(change.before, value, is_removed=change.is_removed)
-        elif self._over and isinstance(value, BindRequest) and not self._cluster.placements.takes_room(value.pod_uid):
-            self._over.pop(value.pod_uid, None)
+        elif (
+            self._released and isinstance(value, BindRequest) and not self._cluster.placements.takes_room(value.pod_uid)
+        ):
+            self._released.pop(value.pod_uid, None)
 
     def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
         """Hold nothing for a decision that was not written, or was deleted before the binder could begin."""
@@ -79,7 +81,7 @@ class UnseenAllocations(LoopPart):
             ids = self._unanswered.pop(event.uid, ())
             self._dropped.discard(event.uid)
             if event.result is WriteResult.DROPPED:
-                self._book.end(*filter(None, (self._book.get(hold_key(COOLDOWN, one)) for one in ids)))
+                self._book.end(*filter(None, (self._book.get(hold_key(COOLDOWN, hold_id)) for hold_id in ids)))
                 if (pod := self._cluster.pod(event.pod)) and pod.metadata.uid == event.uid:
                     self._dropped.add(event.uid)
 
@@ -92,7 +94,7 @@ class UnseenAllocations(LoopPart):
             return
         for intent in self._intents_of(pod):
             holder = special_holder(uid) if intent.claim is None else str(intent.claim)
-            if holder in self._over.get(uid, ()) or not self._is_unseen(pod, intent):
+            if holder in self._released.get(uid, ()) or not self._is_unseen(pod, intent):
                 continue
             if devices := held_by(holder, intent.allocation).everything:
                 hold = Hold(
@@ -117,15 +119,15 @@ class UnseenAllocations(LoopPart):
         book = self._cluster.claims
         claims = book.special_claims_of(pod) if intent.claim is None else (book.get(intent.claim),)
         # A claim that the pod names was there when it was decided, so one that is missing has been removed.
-        return not any(one is None or _shows(one, intent.allocation, pod.metadata.uid) for one in claims)
+        return not any(claim is None or _shows(claim, intent.allocation, pod.metadata.uid) for claim in claims)
 
     def _claim_changed(self, before: object, claim: ResourceClaim, *, is_removed: bool) -> None:
         if isinstance(before, ResourceClaim) and before.status.reserved_for:
             staying = () if is_removed else {user.uid for user in claim.status.reserved_for}
             for uid in (user.uid for user in before.status.reserved_for if user.uid not in staying):
                 pod = self._cluster.placements.pod_with(uid)
-                if pod is not None and any(_shows(before, one.allocation, uid) for one in self._intents_of(pod)):
-                    self._over[uid] = tuple(dict.fromkeys((*self._over.get(uid, ()), holder_of(before))))
+                if pod is not None and any(_shows(before, intent.allocation, uid) for intent in self._intents_of(pod)):
+                    self._released[uid] = tuple(dict.fromkeys((*self._released.get(uid, ()), holder_of(before))))
         if not self._book.count_of(COOLDOWN):
             return
         holder = holder_of(claim)
