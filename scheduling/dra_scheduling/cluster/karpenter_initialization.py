@@ -4,7 +4,7 @@ Karpenter waits for each requested resource to appear in `allocatable`, where on
 node counts as initialized while its drivers publish devices for these resources.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from msgspec.structs import replace
 
@@ -63,15 +63,20 @@ class ServedNodes:
 
 def _is_published(device_class: DeviceClass, place: NodePlace, pools: PoolIndex) -> bool:
     views = (view for pool in pools.on_node(place) if pool.pool.problem is None for view in pool.slice_views)
-    return any(selected_by(device_class, view.indexed_slice, view.visible) for view in views)
+    selected = selection_of(device_class)
+    return any(selected(view.indexed_slice, view.visible) for view in views)
 
 
-def selected_by(device_class: DeviceClass, indexed: IndexedSlice, among: int) -> int:
-    """Return which of these devices of a slice are of the class."""
+def selection_of(device_class: DeviceClass) -> Callable[[IndexedSlice, int], int]:
+    """Return the function that says which of some devices of a slice are of the class."""
     try:
         programs = [compile_selector(one.cel.expression) for one in device_class.spec.selectors if one.cel is not None]
     except CompileError:
-        return 0
-    for program in programs:
-        among = indexed.evaluate(program, among)[0]
-    return among
+        return lambda _indexed, _among: 0
+
+    def selected(indexed: IndexedSlice, among: int) -> int:
+        for program in programs:
+            among = indexed.evaluate(program, among)[0]
+        return among
+
+    return selected

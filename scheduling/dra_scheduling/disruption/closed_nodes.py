@@ -19,7 +19,6 @@ from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.disruption.awaited_jobs import closed_since, end_of_wait, has_jobs
 from dra_scheduling.disruption.candidates import lifetime_of
 from dra_scheduling.disruption.decision_annotations import DecisionRecord
-from dra_scheduling.disruption.do_not_disrupt import is_protected
 from dra_scheduling.disruption.methods import DRIFTED, differences
 from dra_scheduling.disruption.nodepool_budgets import Tally, allowed, tallies
 from dra_scheduling.disruption.view import DisruptionView
@@ -33,6 +32,7 @@ from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, is_own
+from dra_scheduling.nodeclaims.kept_nodes import is_protected
 from dra_scheduling.nodeclaims.launch_failures import FAILURES_FOR_WHOLE_TYPE
 
 EXPIRED = "Expired"
@@ -123,7 +123,7 @@ def _drifted(view: DisruptionView, now: float) -> Iterator[tuple[NodeClaim, Node
         kind = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, "")
         if state is None or is_to_go(claim) or not has_successor(pool.name, kind):
             continue
-        if not (is_protected(claim.metadata) or is_protected(state.node.metadata)):
+        if not is_protected(claim, state.node):
             yield claim, pool, difference.message
 
 

@@ -8,19 +8,10 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
 from dra_scheduling.jobs.job import DisruptionMode
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
-from dra_scheduling.nodeclaims.node_marks import marks_for_holds
-
-
-def is_protected(metadata: ObjectMeta) -> bool:
-    """Whether an object says of itself that it is not to be disrupted. The mark for a hold is meant for others."""
-    return metadata.annotations.get(DO_NOT_DISRUPT) == "true" and DO_NOT_DISRUPT not in marks_for_holds(
-        metadata.annotations
-    )
 
 
 def pod_protection(

@@ -16,7 +16,6 @@ from collections.abc import Iterable, Iterator
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.candidates import still_replaced
-from dra_scheduling.disruption.do_not_disrupt import is_protected
 from dra_scheduling.disruption.view import is_moved
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import is_cordoned_by_us, is_to_go
@@ -24,6 +23,7 @@ from dra_scheduling.jobs.gang_nodes import REPLACED, NodeHold
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
+from dra_scheduling.nodeclaims.kept_nodes import is_protected
 from dra_scheduling.provisioning.nodepool_limits import Limits, is_in_exceeded_pool
 
 ABOVE_ALL_PRIORITIES = 2**31
@@ -31,9 +31,9 @@ DRAIN_SECONDS = 600.0
 """For so long a replacement is kept for the successors: a budget may block a drain for ever."""
 
 
-def is_kept(claim: NodeClaim, node: Node) -> bool:
+def is_protected_in_service(claim: NodeClaim, node: Node) -> bool:
     """Whether the node is not to be disrupted. A replacement that never was in service has nothing to disrupt."""
-    return not is_cordoned_by_us(node) and (is_protected(claim.metadata) or is_protected(node.metadata))
+    return not is_cordoned_by_us(node) and is_protected(claim, node)
 
 
 def excess_nodes(cluster: Cluster) -> Iterator[tuple[str, NodeHold]]:
@@ -43,7 +43,7 @@ def excess_nodes(cluster: Cluster) -> Iterator[tuple[str, NodeHold]]:
         if (state := cluster.node_of(claim)) is None or is_to_go(claim):
             continue
         old = sorted(name for name in still_replaced(cluster, claim) if not claims[name].metadata.is_deleting)
-        if not old or is_kept(claim, state.node):
+        if not old or is_protected_in_service(claim, state.node):
             continue
         if not any(map(is_moved, pods_on(state.node.name))) and is_in_exceeded_pool(cluster, claim):
             yield state.node.name, _hold(cluster, claim, old[0])

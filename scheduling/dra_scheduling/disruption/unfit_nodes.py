@@ -13,26 +13,31 @@ from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import Refusal, as_reason
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.disruption.do_not_disrupt import is_protected
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.inventory.replacements import UNFIT, is_to_go
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
-from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, INITIALIZED, has_taint, is_own
+from dra_scheduling.nodeclaims.conditions import INITIALIZED, is_own
+from dra_scheduling.nodeclaims.kept_nodes import is_kept
 from dra_scheduling.nodeclaims.launch_failures import failure_at, is_counted, shortfall
 from dra_scheduling.nodeclaims.lifecycle import COUNTING_SECONDS, gate_begins
-from dra_scheduling.nodeclaims.unfit_mark import UnfitMark, unfit_mark
-from dra_scheduling.provisioning.blocking_nodes import broken_promise, empty_node, is_pool_full
-from dra_scheduling.provisioning.hosts.evaluation import evaluate_host
+from dra_scheduling.nodeclaims.unfit_mark import UnfitKind, UnfitMark, unfit_mark
+from dra_scheduling.provisioning.blocking_nodes import (
+    broken_promise,
+    empty_node,
+    is_pool_full,
+    is_spoken_for,
+    stays_at_limits,
+)
 from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, host_of_node
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised
-from dra_scheduling.provisioning.loop_guard import OF_DEVICES, bought_in_vain, foreign_taint
+from dra_scheduling.provisioning.loop_guard import OF_DEVICES, answer_of, bought_in_vain, foreign_taint
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
-from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
+from dra_scheduling.provisioning.planned_node import PlannedNode
 from dra_scheduling.provisioning.pods_at_limits import PodsAtLimits
 from dra_scheduling.provisioning.topology.promised_domains import misplacement
-from dra_scheduling.state.unstarted_pods import UnstartedPod
+from dra_scheduling.state.unstarted_pods import Move
 from dra_scheduling.waits import WaitKind
 
 
@@ -66,18 +71,17 @@ def changed_marks(
             yield claim, found
 
 
-def is_kept(claim: NodeClaim, node: Node) -> bool:
-    """Whether somebody has asked that the node stays. On a node of Karpenter that annotation is ours."""
-    return is_own(claim) and (is_protected(claim.metadata) or is_protected(node.metadata))
-
-
-def _overdue_mark(view: DisruptionView, claim: NodeClaim, move: UnstartedPod, since: str) -> UnfitMark | None:
+def _overdue_mark(view: DisruptionView, claim: NodeClaim, move: Move, since: str) -> UnfitMark | None:
     node, doubt = view.cluster.nodes[move.node].node, view.cluster.failures.doubts.get(move.node)
     if doubt is None or is_kept(claim, node) or _is_spoken_for(view, node):
         return None
     message = f"node {move.node} did not start pod {move.pod}"
     return UnfitMark(
-        since=since, pod_uid="", message=message, fault="devices" if doubt.of_devices else "node", is_overdue=True
+        since=since,
+        pod_uid="",
+        message=message,
+        fault="devices" if doubt.of_devices else "node",
+        kind=UnfitKind.OVERDUE,
     )
 
 
@@ -121,7 +125,7 @@ def _mark(view: DisruptionView, claim: NodeClaim, *, since: str, now: str) -> Un
     kind = None if machine is None else cluster.inventory.instance_type(machine.instance_type)
     if kind is None or seconds_of(now) >= end or is_counted(kind, claim, failure_at(mark.awaited)):
         return None
-    return replace(mark, since=begun, is_kept=True)
+    return replace(mark, since=begun, kind=UnfitKind.KEPT)
 
 
 def _refusal_mark(
@@ -148,7 +152,7 @@ def _limits_mark(
     view: DisruptionView, claim: NodeClaim, at_limits: PodsAtLimits, served: set[str], *, since: str, now: str
 ) -> UnfitMark | None:
     cluster, node = view.cluster, _spare_node(view, claim)
-    if node is None or is_kept(claim, node) or _is_spoken_for(view, node) or node.name in cluster.maintenance.by_node:
+    if node is None or stays_at_limits(cluster, claim, node) or view.held_by_others(node.name):
         return None
     if not is_pool_full(cluster, view.limits, claim):
         return None
@@ -160,11 +164,11 @@ def _limits_mark(
         if (found := next(broken, None)) is None:
             return None
     _serve(view, claim, [iter(found[:1]), *_unserved(view, claim, at_limits, served, now)], served, now)
-    return replace(_mark_for(claim, node, *found, since), fills_limits=True)
+    return replace(_mark_for(claim, node, *found, since), kind=UnfitKind.FILLS_LIMITS)
 
 
 def _if_marked_for_limits(_: DisruptionView, claim: NodeClaim) -> NodeClaim | None:
-    return claim if (mark := unfit_mark(claim)) and mark.fills_limits else None
+    return claim if (mark := unfit_mark(claim)) and mark.kind is UnfitKind.FILLS_LIMITS else None
 
 
 def _is_stuck(claim: NodeClaim, now: str) -> bool:
@@ -201,7 +205,7 @@ def _serve(
         context = Hosts(view.cluster, SearchBudget(), now, view.situation.without_hosts).context
         for pods in shapes:
             for asked in pods:
-                if _refusal(successor, asked, context):
+                if answer_of(successor, asked, context, reserves=True):
                     break
                 served.add(asked.pod.metadata.uid)
 
@@ -213,12 +217,7 @@ def _mark_for(claim: NodeClaim, node: Node, asked: PendingPod, why: Refusal, sin
 
 
 def _is_spoken_for(view: DisruptionView, node: Node) -> bool:
-    """Whether others count on the node, or somebody has closed it: to remove it, or perhaps to examine it."""
-    # A job that has reserved the node's part of the limits only waits for it to go.
-    holds = view.cluster.holds.on(node.name)
-    is_held = any(hold.pod or (hold.reservation and not hold.reservation.is_emptied) for hold in holds)
-    is_closed = node.spec.unschedulable or has_taint(node, DISRUPTED_TAINT) or view.cluster.is_closing(node.name)
-    return is_held or is_closed or bool(view.held_by_others(node.name))
+    return is_spoken_for(view.cluster, node) or bool(view.held_by_others(node.name))
 
 
 def _refusals(
@@ -227,16 +226,4 @@ def _refusals(
     """Return whom the host refuses if it takes the pods in turn: the members of a gang start together or not at all."""
     with view.cluster.statement():
         context = Hosts(view.cluster, SearchBudget(), now, view.situation.without_hosts).context
-        return {asked: why for asked in pods if (why := _refusal(host, asked, context))}
-
-
-def _refusal(host: PlannedNode, asked: PendingPod, context: PlanContext) -> Refusal | None:
-    """Return why the host refuses the pod; otherwise it has taken it."""
-    context.effort.of_pod, why = 0, None
-    for variant in asked.variants:
-        answer = evaluate_host(host, asked, variant, context)
-        if isinstance(answer, HostPlacement):
-            host.reserve(asked, answer, context)
-            return None
-        why = answer
-    return why
+        return {asked: why for asked in pods if (why := answer_of(host, asked, context, reserves=True))}

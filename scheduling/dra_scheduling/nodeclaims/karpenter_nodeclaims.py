@@ -28,7 +28,6 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import INITIALIZED_LABEL, Node
 from dra_scheduling.nodeclaims import launch_failures
 from dra_scheduling.nodeclaims.conditions import (
-    DO_NOT_REPAIR,
     DRIVERS_TAINT,
     GIVEN_UP,
     INITIALIZED,
@@ -43,6 +42,7 @@ from dra_scheduling.nodeclaims.initialization import (
     missing_resource,
     requested_resources,
 )
+from dra_scheduling.nodeclaims.kept_nodes import is_kept
 from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT, MISSING, REASONS, REGISTRATION_TIMEOUT, TEXTS
 from dra_scheduling.nodeclaims.lifecycle import (
     COUNTING_SECONDS,
@@ -53,7 +53,6 @@ from dra_scheduling.nodeclaims.lifecycle import (
     gate_begins,
     unfit_step,
 )
-from dra_scheduling.nodeclaims.running_jobs import is_occupant
 from dra_scheduling.nodeclaims.served_resources import is_served
 from dra_scheduling.nodeclaims.setup_history import SetupHistory
 from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, ChangeType, Delete, Notice, Step, Wait
@@ -139,19 +138,12 @@ def stuck_step(at: NodeClaimSituation, history: SetupHistory) -> Step:
     deadline, is_marked = history.deadline(at), GIVEN_UP in node.metadata.annotations
     if not (is_marked or at.is_over(deadline.time)):
         return Wait(until=time_of(deadline.time))
-    if is_to_be_kept(at) or not (is_marked or at.is_needed()):
+    if is_kept(claim, node) or not (is_marked or at.is_needed()):
         return at.next_review
     if not is_marked:
         history.note_failure(at)
     # Only a cordon tells Karpenter to launch another node, and lets the node's daemons be repaired.
     return given_up_step(at, unmet, deadline, cordons=True)
-
-
-def is_to_be_kept(at: NodeClaimSituation) -> bool:
-    """Whether somebody has forbidden the node's repair, or has cordoned it and may be examining it."""
-    node = at.nodes[0]
-    is_forbidden = any(value.metadata.annotations.get(DO_NOT_REPAIR) == "true" for value in (at.claim, node))
-    return is_forbidden or (node.spec.unschedulable and GIVEN_UP not in node.metadata.annotations)
 
 
 def _overdue_step(at: NodeClaimSituation, node: Node) -> Step:
@@ -304,7 +296,7 @@ def finishing_step(at: NodeClaimSituation, *, was_used: bool) -> Step | None:
     if said is not None and said.reason == SERVED_BY_DRA and node.is_being_set_up:
         return ChangeNode(name=node.name, uid=node.metadata.uid, labels={INITIALIZED_LABEL: "true"})
     awaited = awaited_resources(claim, node)
-    if not awaited or any(map(is_occupant, at.pods())):
+    if not awaited or not at.is_empty:
         return None
     if not was_used:
         if not all(is_served(name, node.name, at.slices) for name in awaited):

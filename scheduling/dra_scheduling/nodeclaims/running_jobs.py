@@ -16,8 +16,13 @@ def is_occupant(pod: Pod) -> bool:
     return not (pod.is_finished or is_tied_to_node(pod))
 
 
+def is_empty(pods: Iterable[Pod]) -> bool:
+    """Whether a node with these pods has none but those that belong to it."""
+    return not any(map(is_occupant, pods))
+
+
 def is_emptied(pods: Iterable[Pod]) -> bool:
-    """Whether a node's occupants are all deleted before their start. A driver that fails may never release them."""
+    """Whether it is empty but for pods deleted before their start. A driver that fails may never release them."""
     return all(pod.metadata.is_deleting and not pod.has_started for pod in pods if is_occupant(pod))
 
 

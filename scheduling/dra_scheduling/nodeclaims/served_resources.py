@@ -2,8 +2,7 @@
 
 from collections.abc import Iterator
 
-from dra_scheduling.basics.features import DEVICE_TAINT_RULES
-from dra_scheduling.cluster.karpenter_initialization import selected_by
+from dra_scheduling.cluster.karpenter_initialization import selection_of
 from dra_scheduling.devices.bits import mask_of
 from dra_scheduling.devices.indexed_slice import IndexedSlice
 from dra_scheduling.nodeclaims.initialization import newest_slices, pool_state
@@ -25,15 +24,15 @@ def untainted_devices(resource: str, node: str, slices: NodeSlices) -> int:
 
 def usable_slices(driver: str, node: str, slices: NodeSlices) -> Iterator[IndexedSlice]:
     """Yield the slices of the driver's pools on the node that hand out devices."""
-    rules = slices.rules.values() if slices.features.has(DEVICE_TAINT_RULES) else ()
     for pool in slices.pools(node, driver):
         if pool_state(pool, slices.features) is None:
-            yield from (IndexedSlice(content, slices.features, rules) for content in newest_slices(pool))
+            yield from map(slices.indexed, newest_slices(pool))
 
 
 def _serving(resource: str, node: str, slices: NodeSlices) -> Iterator[tuple[IndexedSlice, int]]:
     if (device_class := slices.classes.serving(resource)) is None:
         return
+    selected = selection_of(device_class)
     for driver in slices.drivers(node):
         for indexed in usable_slices(driver, node, slices):
-            yield indexed, selected_by(device_class, indexed, indexed.everything)
+            yield indexed, selected(indexed, indexed.everything)

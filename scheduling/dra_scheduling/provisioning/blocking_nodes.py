@@ -16,10 +16,11 @@ from dra_scheduling.inventory.replacements import UNFIT, is_to_go
 from dra_scheduling.model.crds.instancetypes import Failure
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
-from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT, INITIALIZED, is_own
+from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, INITIALIZED, has_taint, is_own
 from dra_scheduling.nodeclaims.initialization import is_given_up
+from dra_scheduling.nodeclaims.kept_nodes import is_kept
 from dra_scheduling.nodeclaims.launch_failures import has_failed, shortfall
-from dra_scheduling.nodeclaims.running_jobs import is_occupant
+from dra_scheduling.nodeclaims.running_jobs import is_empty
 from dra_scheduling.provisioning.hosts.existing_hosts import host_of_node
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised
 from dra_scheduling.provisioning.hosts.new_hosts import LIMIT_REACHED
@@ -37,7 +38,20 @@ def empty_node(cluster: Cluster, claim: NodeClaim) -> Node | None:
     state = cluster.nodes.get(claim.status.node_name)
     if state is None or state.node.is_being_set_up or not claim.holds(INITIALIZED):
         return None
-    return None if any(map(is_occupant, cluster.placements.pods_on(state.node.name))) else state.node
+    return state.node if is_empty(cluster.placements.pods_on(state.node.name)) else None
+
+
+def is_spoken_for(cluster: Cluster, node: Node) -> bool:
+    """Whether pods count on the node, or somebody has closed it: to remove it, or perhaps to examine it."""
+    # A job that has reserved the node's part of the limits only waits for it to go.
+    holds = cluster.holds.on(node.name)
+    is_held = any(hold.pod or (hold.reservation and not hold.reservation.is_emptied) for hold in holds)
+    return is_held or node.spec.unschedulable or has_taint(node, DISRUPTED_TAINT) or cluster.is_closing(node.name)
+
+
+def stays_at_limits(cluster: Cluster, claim: NodeClaim, node: Node) -> bool:
+    """Whether the node is not given up for a pod that waits for its NodePool's limits."""
+    return is_kept(claim, node) or is_spoken_for(cluster, node) or node.name in cluster.maintenance.by_node
 
 
 def is_pool_full(cluster: Cluster, limits: Limits, claim: NodeClaim) -> bool:
@@ -77,7 +91,7 @@ class BlockingNodes:
     def _kept_by_others(self, asked: PendingPod) -> str:
         for claim, state in self._cluster.nodes_made_for(asked.pod):
             is_bad = is_given_up(claim) or has_failed(claim, Failure.DEVICES) or shortfall(claim, state.node)
-            if is_bad and not is_to_go(claim) and not all(charge.is_daemon for charge in state.charges.values()):
+            if is_bad and not is_to_go(claim) and not is_empty(self._cluster.placements.pods_on(state.node.name)):
                 return f"NodeClaim {claim.name} is faulty and stays for other pods"
         return ""
 
@@ -99,8 +113,7 @@ class BlockingNodes:
         if not is_own(claim) or is_to_go(claim) or (state := cluster.nodes.get(claim.status.node_name)) is None:
             return False
         node = state.node
-        notes = claim.metadata.annotations.keys() | node.metadata.annotations.keys()
-        if not (node.spec.unschedulable or node.name in cluster.maintenance.by_node or notes & {UNFIT, DO_NOT_DISRUPT}):
+        if not (UNFIT in claim.metadata.annotations or stays_at_limits(cluster, claim, node)):
             return False
         is_unused = empty_node(cluster, claim) is not None and not self._is_used(node.name)
         return is_unused and is_pool_full(cluster, self._limits, claim)

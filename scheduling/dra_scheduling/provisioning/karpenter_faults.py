@@ -27,15 +27,15 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Taint
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT, GIVEN_UP
+from dra_scheduling.nodeclaims.conditions import GIVEN_UP
 from dra_scheduling.nodeclaims.initialization import Unmet, not_ready
 from dra_scheduling.nodeclaims.karpenter_nodeclaims import (
     REBOOTING,
     given_up_step,
-    is_to_be_kept,
     karpenter_unmet,
     restored_step,
 )
+from dra_scheduling.nodeclaims.kept_nodes import is_kept
 from dra_scheduling.nodeclaims.lifecycle import NodeClaimSituation, SetupDeadline
 from dra_scheduling.nodeclaims.served_resources import untainted_devices, usable_slices
 from dra_scheduling.nodeclaims.steps import GiveUp, Step, Wait
@@ -71,7 +71,7 @@ class FaultyNodes:
         self.names.add(claim.name)
         if not node.is_being_set_up and not at.is_empty:
             return None
-        cause = None if _is_spared(at) else next((fault for fault in faults if _blocks(fault, at, waiting)), None)
+        cause = None if is_kept(claim, node) else next((fault for fault in faults if _blocks(fault, at, waiting)), None)
         if cause is None:
             return at.next_review.then(restored_step(node))
         self._blocking_since[claim.name] = since
@@ -86,13 +86,6 @@ class FaultyNodes:
         """Forget a NodeClaim."""
         self.names.discard(claim.name)
         self._blocking_since.pop(claim.name, None)
-
-
-def _is_spared(at: NodeClaimSituation) -> bool:
-    """Whether somebody wants the node as it is. The taint of an initialized one may well be deliberate."""
-    node = at.nodes[0]
-    is_protected = any(value.metadata.annotations.get(DO_NOT_DISRUPT) == "true" for value in (at.claim, node))
-    return is_to_be_kept(at) or (is_protected and not node.is_being_set_up)
 
 
 def _blocks(fault: _Fault, at: NodeClaimSituation, waiting: Callable[[], Iterable[Pod]]) -> bool:

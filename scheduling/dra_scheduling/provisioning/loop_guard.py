@@ -32,7 +32,7 @@ from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.state.node_failures import controller_name
 from dra_scheduling.state.node_state import NodeState
-from dra_scheduling.state.unstarted_pods import UnstartedPod
+from dra_scheduling.state.unstarted_pods import Move
 
 OF_DEVICES = ClusterEvent.DEVICES | ClusterEvent.SLICES
 NODE_TAINTED = "NodeTainted"
@@ -72,7 +72,7 @@ def would_repeat_failure(
     return None
 
 
-def bought_in_vain(cluster: Cluster, move: UnstartedPod) -> NodeClaim | None:
+def bought_in_vain(cluster: Cluster, move: Move) -> NodeClaim | None:
     """Return the NodeClaim that was made for a moved pod, if nothing else is on its node and it is still there."""
     state = cluster.nodes.get(move.node)
     if state is None or not is_emptied(cluster.placements.pods_on(move.node)):
@@ -114,13 +114,19 @@ def _is_odd_and_too_small(
     return why is not None and ClusterEvent.ROOM in why.wake
 
 
-def answer_of(host: PlannedNode, asked: PendingPod, context: PlanContext) -> Refusal | None:
-    """Return what the host says to the variant of the pod that asks least, None if it takes any."""
+def answer_of(host: PlannedNode, asked: PendingPod, context: PlanContext, *, reserves: bool = False) -> Refusal | None:
+    """Return what the host says to the variant of the pod that asks least, None if it takes any.
+
+    If it `reserves`, the pod then has its room there.
+    """
     context.effort.of_pod = 0
     point = len(context.journal)
     found: Refusal | None = None
     for variant in asked.variants:
         answer = evaluate_host(host, asked, variant, context)
+        if reserves and isinstance(answer, HostPlacement):
+            host.reserve(asked, answer, context)
+            return None
         found = None if isinstance(answer, HostPlacement) else answer
         if found is None:
             break

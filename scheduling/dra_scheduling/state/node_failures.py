@@ -64,7 +64,7 @@ class NodeFailures:
         self._pod_named, self._gang_of = pod_named, gang_of
         self.rejections = KubeletRejections(clock)
         self.binds = FailedBinds(clock, self._is_waiting)
-        self.unstarted = UnstartedPods()
+        self.unstarted = UnstartedPods(self.recount)
         self.has_any = False
         """False only if there are no failures. Every pod asks, so it is no method."""
         self.doubts: dict[str, NodeDoubt] = {}
@@ -84,20 +84,13 @@ class NodeFailures:
 
     def add_unstarted(self, pod: Pod, deadline: float) -> None:
         """Take note that kubelet has not started the pod by its deadline."""
-        self.unstarted.overdue[pod.key] = UnstartedPod(pod.key, pod.spec.node_name, controller_name(pod), deadline)
+        self.unstarted.put(UnstartedPod(pod.key, pod.spec.node_name, controller_name(pod), deadline))
         self._doubt(pod.spec.node_name, deadline, of_devices=pod.has_claims)
-        self.unstarted_changed()
 
-    def add_move(self, pod: Pod, move: UnstartedPod) -> None:
+    def add_move(self, pod: Pod, now: float) -> None:
         """Take note that an overdue pod is evicted. Pods that have started there before say nothing of its fault."""
-        self.unstarted.moved.setdefault(move.controller, move)
-        self._doubt(move.node, move.evicted_at, of_devices=pod.has_claims)
-        self.unstarted_changed()
-
-    def unstarted_changed(self) -> None:
-        """Take note that `unstarted` was given other pods."""
-        self.unstarted.is_outdated = True
-        self.recount()
+        self.unstarted.add_move(pod.key, now)
+        self._doubt(pod.spec.node_name, now, of_devices=pod.has_claims)
 
     def bound(self, pod: Pod) -> None:
         """Take note that the pod has its node."""
@@ -115,7 +108,7 @@ class NodeFailures:
         self.doubts.pop(name, None)
 
     def recount(self) -> None:
-        """Take note that `rejections` or `binds` were given other failures."""
+        """Take note that `rejections`, `binds` or `unstarted` were given other failures."""
         self.has_any = bool(self.rejections or self.binds or self.unstarted)
 
     def job_of(self, pod: Pod) -> str:

@@ -6,9 +6,11 @@ before fails, so the cause may be the pod's own: a missing Secret, a bad device 
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from math import inf
+
+from msgspec.structs import replace
 
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.base import Value
@@ -17,6 +19,8 @@ from dra_scheduling.model.pods import HAS_SANDBOX, Node, Pod
 from dra_scheduling.waits import WaitKind
 
 NOT_STARTED = "PodNotStarted"
+REMEMBERED_SECONDS = 6 * 3_600.0
+"""So long a move counts, and beyond that while a pod of the same controller is overdue."""
 REPORTS_BEFORE_PULL = (1, 36)
 _VERSION = re.compile(r"v(\d{1,4})\.(\d{1,4})\b")
 
@@ -57,46 +61,100 @@ class UnstartedPod(Value, frozen=True):
     evicted_at: float = 0.0
     told: str = ""
     """The message of its last Event."""
+
+
+class Move(Value, frozen=True):
+    """The eviction of such a pod. In a trial it has neither a `deadline` nor the time of its eviction."""
+
+    pod: ObjectKey
+    node: str
+    controller: str
+    deadline: float = 0.0
+    evicted_at: float = 0.0
     closed_until: float = 0.0
-    """After a move, until when the node is refused to the controller's pods; 0 once it is open."""
+    """Until when the node is refused to the controller's pods; 0 once it is open."""
     has_helped: bool = False
     """Whether a later pod of the controller has started on another node."""
 
 
 class UnstartedPods:
-    """The pods that are `overdue` now, and by controller the first one that was `moved` lately."""
+    """The pods that are `overdue` now, and by controller the first one that was `moved` lately.
 
-    def __init__(self) -> None:
+    Others only read these two. `changed` is called when an entry has come or gone.
+    """
+
+    def __init__(self, changed: Callable[[], None] = lambda: None) -> None:
         self.overdue: dict[ObjectKey, UnstartedPod] = {}
-        self.moved: dict[str, UnstartedPod] = {}
+        self.moved: dict[str, Move] = {}
+        self._changed = changed
         self._nodes_of: dict[str, set[str]] = {}
         self._by_namespace: dict[str, dict[str, float]] = {}
         self._for_all: dict[str, float] = {}
-        self.is_outdated = False
-        """To be set after a change of the pods."""
+        self._is_outdated = False
 
     def __bool__(self) -> bool:
         return bool(self.overdue or self.moved)
+
+    def restore(self, overdue: Iterable[UnstartedPod], moved: Iterable[Move]) -> None:
+        """Take over those of a recording."""
+        self.overdue = {entry.pod: entry for entry in overdue}
+        self.moved = {move.controller: move for move in moved}
+        self._outdate()
+
+    def put(self, entry: UnstartedPod) -> None:
+        """Add an overdue pod, or note what was done about it."""
+        is_new = entry.pod not in self.overdue
+        self.overdue[entry.pod] = entry
+        if is_new:
+            self._outdate()
+
+    def remove(self, pod: ObjectKey) -> None:
+        """Forget an overdue pod."""
+        del self.overdue[pod]
+        self._outdate()
+
+    def add_move(self, pod: ObjectKey, now: float) -> None:
+        """Take note that an overdue pod is evicted. Only a controller's first move closes a node."""
+        entry = self.overdue[pod] = replace(self.overdue[pod], evicted_at=now)
+        move = Move(pod, entry.node, entry.controller, entry.deadline, now, now + REMEMBERED_SECONDS)
+        self.moved.setdefault(entry.controller, move)
+        self._outdate()
+
+    def note_helped(self, move: Move) -> None:
+        """Take note that a later pod of its controller has started on another node."""
+        self.moved[move.controller] = replace(move, has_helped=True)
+
+    def set_closed_until(self, move: Move, time: float) -> None:
+        """Shorten the time for which its node is closed; 0 opens it."""
+        self.moved[move.controller] = replace(move, closed_until=time)
+
+    def forget_old_moves(self, now: float) -> None:
+        """Forget the moves that count no longer."""
+        waiting = {entry.controller for entry in self.overdue.values()}
+        for controller, move in list(self.moved.items()):
+            if move.evicted_at + REMEMBERED_SECONDS <= now and controller not in waiting:
+                del self.moved[controller]
+                self._outdate()
 
     def nodes_of(self, controller: str) -> set[str]:
         """Return the nodes that have not started this controller's pods."""
         self._update()
         return self._nodes_of.get(controller, set())
 
-    def closing(self, controller: str) -> UnstartedPod | None:
+    def closing(self, controller: str) -> Move | None:
         """Return the move that keeps this controller's pods off a node."""
         move = self.moved.get(controller)
         return move if move is not None and move.closed_until else None
 
     @contextmanager
-    def assuming(self, move: UnstartedPod) -> Iterator[None]:
+    def assuming(self, move: Move) -> Iterator[None]:
         """Count the move for a trial, unless its controller has one."""
         before = self.moved
         self.moved = {move.controller: move} | before
         try:
             yield
         finally:
-            self.moved, self.is_outdated = before, True
+            self.moved, self._is_outdated = before, True
 
     def tried_last_in(self, namespace: str) -> dict[str, float]:
         """Return the nodes that the pods of a namespace try last, each with its last missed deadline.
@@ -107,11 +165,16 @@ class UnstartedPods:
         self._update()
         return self._for_all | self._by_namespace.get(namespace, {})
 
+    def _outdate(self) -> None:
+        self._is_outdated = True
+        self._changed()
+
     def _update(self) -> None:
-        if not self.is_outdated:
+        if not self._is_outdated:
             return
-        self.is_outdated, self._nodes_of, self._by_namespace = False, {}, {}
-        for entry in sorted((*self.moved.values(), *self.overdue.values()), key=lambda entry: entry.deadline):
+        self._is_outdated, self._nodes_of, self._by_namespace = False, {}, {}
+        entries: tuple[Move | UnstartedPod, ...] = (*self.moved.values(), *self.overdue.values())
+        for entry in sorted(entries, key=lambda entry: entry.deadline):
             self._nodes_of.setdefault(entry.controller, set()).add(entry.node)
             self._by_namespace.setdefault(entry.pod.namespace, {})[entry.node] = entry.deadline
         confined = (nodes for nodes in self._by_namespace.values() if len(nodes) == 1)

@@ -21,7 +21,6 @@ from dra_scheduling.cluster.restarts import REFUSED_BY_QUEUE, ReturnRisk, lost_p
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
-from dra_scheduling.disruption.unfit_nodes import is_kept
 from dra_scheduling.gangs.foreign_members import is_shared
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.readiness import has_been_ready
@@ -30,12 +29,13 @@ from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
 from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.eviction_causes import EvictionDetail
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.nodeclaims.kept_nodes import is_kept
 from dra_scheduling.provisioning.loop_guard import bought_in_vain
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.planner import Planner, PlanOptions
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.node_failures import controller_name
-from dra_scheduling.state.unstarted_pods import UnstartedPod, may_be_pulling, start_deadline
+from dra_scheduling.state.unstarted_pods import REMEMBERED_SECONDS, Move, may_be_pulling, start_deadline
 from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
@@ -397,7 +397,7 @@ def _of_unstarted(cluster: Cluster, eviction: NeverStarted, settings: EvictionSe
     is_in_doubt = move is not None and move.pod != pod.key and not move.has_helped
     if is_in_doubt and retries < math.inf:
         yield UNPROVEN
-    yield from _of_next_place(cluster, pod, None if is_in_doubt else eviction.plans)
+    yield from _of_next_place(cluster, pod, None if is_in_doubt else eviction.plans, now)
 
 
 def _doubts_of_node(cluster: Cluster, pod: Pod, now: float) -> Iterator[str]:
@@ -423,10 +423,10 @@ def _doubts_of_node(cluster: Cluster, pod: Pod, now: float) -> Iterator[str]:
         yield "a pod of its controller was moved before"
 
 
-def _of_next_place(cluster: Cluster, pod: Pod, plans: PlanOptions | None) -> Iterator[str]:
+def _of_next_place(cluster: Cluster, pod: Pod, plans: PlanOptions | None, now: float) -> Iterator[str]:
     """Yield an objection unless the pod's replacement would get a new node, or one where nothing like it has failed."""
     failed = tuple(failure.node for failure in cluster.failures.failed_nodes(pod))
-    move = UnstartedPod(pod.key, pod.spec.node_name, controller_name(pod), 0.0, closed_until=1.0)
+    move = Move(pod.key, pod.spec.node_name, controller_name(pod), closed_until=now + REMEMBERED_SECONDS)
     with cluster.statement() as trial, cluster.failures.unstarted.assuming(move):
         trial.evict(pod, EvictedAs.GONE)
         successor = trial.recreate(pod)
@@ -439,7 +439,7 @@ def _of_next_place(cluster: Cluster, pod: Pod, plans: PlanOptions | None) -> Ite
         yield "no other node has room for it" + (", and none would be launched" if plans else "")
 
 
-def _gets_new_node(cluster: Cluster, successor: Pod, move: UnstartedPod, plans: PlanOptions) -> bool:
+def _gets_new_node(cluster: Cluster, successor: Pod, move: Move, plans: PlanOptions) -> bool:
     limits = Limits(cluster)
     if (claim := bought_in_vain(cluster, move)) and not is_kept(claim, cluster.nodes[move.node].node):
         limits = limits.without(frozenset({move.node}), frozenset({claim.name}))

@@ -9,6 +9,7 @@ from dra_cluster.world import NODES, World
 from dra_controlplane.waiting import clock
 from dra_kube.api import Json
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.evictions import overdue_starts
 from dra_scheduling.waits import WaitKind
 from dra_soak.kubelet import started, unprepared
 
@@ -212,6 +213,24 @@ def test_only_a_gangs_member_stays_beside_one_that_runs(world: World, minimum: i
     else:
         wait_for_eviction(world, "first")
         assert world.node_of("second")
+
+
+def test_a_few_pods_are_judged_each_time_and_the_last_one_gets_its_turn(
+    world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(overdue_starts, "MOST_JUDGED", 1)
+    two_nodes(world)
+    for name, metadata in (("a", {}), ("b", {}), ("c", controller(world))):
+        add_pod(world, name, metadata)
+    for name in "abc":
+        report(world, name, ago=DEADLINE - 5)
+
+    stays(world, "a", "it stays")
+    assert not world.events("b", "PodNotStarted")
+    # A change has all of them judged again, but behind those that still wait.
+    world.gpu_node("n3", 1)
+    stays(world, "b", "it stays")
+    wait_for_eviction(world, "c")
 
 
 def test_a_pod_is_moved_only_once_another_node_has_room(world: World) -> None:

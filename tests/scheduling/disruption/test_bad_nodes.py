@@ -28,7 +28,7 @@ from dra_scheduling.inventory.replacements import DISRUPTION, UNFIT
 from dra_scheduling.model.crds.instancetypes import InstanceTypeStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodCondition
-from dra_scheduling.nodeclaims.unfit_mark import unfit_mark
+from dra_scheduling.nodeclaims.unfit_mark import UnfitKind, unfit_mark
 
 ONE_AT_A_TIME = {"budgets": [{"nodes": "1"}]}
 FAILED_AT = seconds_of(NOW) - 7200
@@ -204,7 +204,7 @@ def test_a_protected_node_is_marked_as_kept_until_its_failure_is_counted_or_cann
     fleet = new_node("1m", 0, BROKEN)
     fleet.mark("a", do_not_disrupt="true")
     assert marks(fleet) == marks(fleet, after=900) == {"a": "node"}
-    assert unfit_mark(fleet.claim_of("a")).is_kept
+    assert unfit_mark(fleet.claim_of("a")).kind is UnfitKind.KEPT
 
     if is_counted:
         status = InstanceTypeStatus(registration_failures=1, registration_retry_after=time_of(seconds_of(NOW) + 1200))

@@ -39,7 +39,7 @@ from dra_scheduling.nodeclaims import (
 )
 from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, UNREGISTERED_TAINT
 from dra_scheduling.nodeclaims.current_wait import overdue_wait
-from dra_scheduling.nodeclaims.unfit_mark import UnfitMark
+from dra_scheduling.nodeclaims.unfit_mark import UnfitKind, UnfitMark, unfit_mark
 from dra_scheduling.waits import WaitKind
 from dra_scheduling.wire import read_as
 
@@ -666,9 +666,9 @@ def with_plugin(amount: str) -> Node:
 
 
 def marked(
-    of: NodeClaim, fault: str, since: str = NOW, seen: str = "2026-01-01T00:15:00Z", *, is_kept: bool = False
+    of: NodeClaim, fault: str, since: str = NOW, seen: str = "2026-01-01T00:15:00Z", kind: UnfitKind | None = None
 ) -> NodeClaim:
-    mark = UnfitMark(since=since, pod_uid="uid-p", message="it does not", fault=fault, seen=seen, is_kept=is_kept)
+    mark = UnfitMark(since=since, pod_uid="uid-p", message="it does not", fault=fault, seen=seen, kind=kind)
     return replace(of, metadata=replace(of.metadata, annotations={**of.metadata.annotations, UNFIT: mark.text}))
 
 
@@ -713,8 +713,24 @@ def test_a_mark_that_no_scheduler_renews_costs_neither_the_node_nor_its_type() -
     assert next_step(at) == next_step(replace(at, instance_type=TYPE)) == Wait()
 
 
+@pytest.mark.parametrize(
+    ("flag", "kind"),
+    [
+        ("", None),
+        ('"isOverdue":true,', UnfitKind.OVERDUE),
+        ('"isKept":true,', UnfitKind.KEPT),
+        ('"fillsLimits":true,', UnfitKind.FILLS_LIMITS),
+    ],
+)
+def test_the_kind_of_a_mark_is_stored_as_a_flag(flag: str, kind: UnfitKind | None) -> None:
+    of = marked(claim(), "node", seen=NOW, kind=kind)
+
+    assert f'"fault":"node",{flag}"seen":' in of.metadata.annotations[UNFIT]
+    assert unfit_mark(of).kind is kind
+
+
 def test_an_unfit_node_that_is_kept_is_only_counted() -> None:
-    of = marked(registered(condition("Initialized"), drivers=""), "node", is_kept=True)
+    of = marked(registered(condition("Initialized"), drivers=""), "node", kind=UnfitKind.KEPT)
     at = replace(situation(of, machine(labels=OPEN), now="2026-01-01T00:16:00Z"), is_needed=lambda: True)
 
     assert next_step(replace(at, instance_type=TYPE)).failure is Failure.REGISTRATION

@@ -39,8 +39,7 @@ def test_only_a_pod_that_is_known_to_lack_a_sandbox_has_a_deadline(pod, seconds)
 def test_a_namespace_whose_pods_hang_on_several_nodes_steers_only_its_own():
     pods = UnstartedPods()
     for namespace, node in (("careless", "n1"), ("careless", "n2"), ("unlucky", "n3")):
-        pods.overdue[key] = UnstartedPod(key := ObjectKey(namespace, node), node, "", BOUND)
-    pods.is_outdated = True
+        pods.put(UnstartedPod(ObjectKey(namespace, node), node, "", BOUND))
 
     assert set(pods.tried_last_in("other")) == {"n3"}
     assert set(pods.tried_last_in("careless")) == {"n1", "n2", "n3"}

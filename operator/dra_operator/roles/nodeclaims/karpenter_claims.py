@@ -114,12 +114,8 @@ class ForeignClaims:
         """Take note of what selects devices on any node; return Karpenter's NodeClaims, unless nothing is new."""
         slices, name = self._index.slices, value.metadata.name
         if isinstance(value, DeviceTaintRule):
-            before = slices.rules.pop(name, None)
-            if not is_gone:
-                slices.rules[name] = value
-                # Its status counts the evictions.
-                if before is not None and before.spec == value.spec:
-                    return []
+            if not slices.apply_rule(value, is_gone=is_gone):
+                return []
         elif is_gone:
             slices.classes.remove(name)
         else:

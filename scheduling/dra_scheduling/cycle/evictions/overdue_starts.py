@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 from heapq import heappop, heappush
+from itertools import islice
 from math import inf
 
 from msgspec.structs import replace
@@ -19,7 +20,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.node_failures import controller_name
-from dra_scheduling.state.unstarted_pods import NOT_STARTED, UnstartedPod, start_deadline
+from dra_scheduling.state.unstarted_pods import NOT_STARTED, Move, UnstartedPod, start_deadline
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff
 from dra_scheduling.victims.final_check import NeverStarted, OwnerLosses, eviction_refusal
 from dra_scheduling.victims.settings import EvictionSettings
@@ -29,17 +30,18 @@ CHECK_SECONDS = 30.0
 """Pods are judged at most this often, and one is evicted each time: its replacement takes the room that was seen."""
 LAUNCH_CHECK_SECONDS = 300.0
 """With NodePools they are judged at least this often: limits, types and back-offs change unheard."""
-REMEMBERED_SECONDS = 6 * 3_600.0
-"""So long a move counts, and beyond that while a pod of the same controller is overdue."""
+MOST_JUDGED = 25
+"""The pods that are judged each time, since each may take a whole plan. The others are first the next time."""
 
 
 class OverdueState(Value, frozen=True):
     """The fields of `OverdueStarts`, and the pods in `cluster.failures`, for recordings."""
 
     overdue: tuple[UnstartedPod, ...] = ()
-    moved: tuple[UnstartedPod, ...] = ()
+    moved: tuple[Move, ...] = ()
     next_check: float = 0.0
     due: float | None = None
+    unjudged: tuple[ObjectKey, ...] = ()
 
 
 class OverdueStarts(LoopPart):
@@ -55,9 +57,8 @@ class OverdueStarts(LoopPart):
     ) -> None:
         self._cluster, self._settings, self._evictions = cluster, settings, evictions
         self._pods, self._provisioner = cluster.failures.unstarted, provisioner
-        self._pods.overdue = {entry.pod: entry for entry in state.overdue}
-        self._pods.moved = {entry.controller: entry for entry in state.moved}
-        cluster.failures.unstarted_changed()
+        self._pods.restore(state.overdue, state.moved)
+        self._unjudged = dict.fromkeys(state.unjudged)
         self._deadlines: dict[ObjectKey, float] = {}
         self._heap: list[tuple[float, ObjectKey]] = []
         self._next_check, self._due = state.next_check, inf if state.due is None else state.due
@@ -68,11 +69,12 @@ class OverdueStarts(LoopPart):
     def saved(self) -> Mapping[str, object]:
         """Return the pods and the clocks."""
         overdue, moved = tuple(self._pods.overdue.values()), tuple(self._pods.moved.values())
-        return {"unstarted": OverdueState(overdue, moved, self._next_check, None if self._due == inf else self._due)}
+        due = None if self._due == inf else self._due
+        return {"unstarted": OverdueState(overdue, moved, self._next_check, due, tuple(self._unjudged))}
 
     def next_time(self) -> float | None:
         """Return the next deadline, when the overdue pods are judged, or when a node opens."""
-        check = max(self._due, self._next_check) if self._pods.overdue else inf
+        check = max(0.0 if self._unjudged else self._due, self._next_check) if self._pods.overdue else inf
         when = min(check, self._heap[0][0]) if self._heap else check
         if self._pods.moved:
             when = min(when, *(move.closed_until or inf for move in self._pods.moved.values()))
@@ -100,30 +102,30 @@ class OverdueStarts(LoopPart):
         wake = self._opened(now)
         if self._pods.moved and self._next_sweep <= now:
             self._next_sweep = now + CHECK_SECONDS
-            waiting = {entry.controller for entry in self._pods.overdue.values()}
-            for controller, move in list(self._pods.moved.items()):
-                if move.evicted_at + REMEMBERED_SECONDS <= now and controller not in waiting:
-                    del self._pods.moved[controller]
-                    self._cluster.failures.unstarted_changed()
+            self._pods.forget_old_moves(now)
         return wake
 
     def decide(self, now: float) -> Iterator[EvictionRequest]:
         """Yield the first eviction that passes the last check. Those that were tried in vain come last."""
         cluster, overdue = self._cluster, self._pods.overdue
-        self._next_check, self._due = now + CHECK_SECONDS, inf
+        self._next_check = now + CHECK_SECONDS
+        if self._due <= now:
+            self._due = inf
+            self._unjudged |= dict.fromkeys(sorted(overdue, key=lambda key: (overdue[key].evicted_at, key)))
         losses, plans = OwnerLosses(cluster, []), None
         if overdue and self._provisioner is not None and self._provisioner.may_launch:
-            plans, self._due = self._provisioner.options(now, existing={}), now + LAUNCH_CHECK_SECONDS
-        for entry in sorted(overdue.values(), key=lambda entry: (entry.evicted_at, entry.pod)):
-            pod = cluster.placements.pods[entry.pod]
+            plans = self._provisioner.options(now, existing={})
+            self._due = min(self._due, now + LAUNCH_CHECK_SECONDS)
+        for key in list(islice(self._unjudged, MOST_JUDGED)):
+            del self._unjudged[key]
+            entry, pod = overdue[key], cluster.placements.pods[key]
             if why := eviction_refusal(cluster, NeverStarted(pod, losses, plans), self._settings, now):
                 self._due = min(self._due, EvictionBackoff(cluster, now).spared_until((pod,)) or inf)
                 if (message := f"{_lateness(pod)}; it stays: {why}") != entry.told:
-                    overdue[entry.pod] = replace(entry, told=message)
+                    self._pods.put(replace(entry, told=message))
                     self._evictions.warn_pod(pod, NOT_STARTED, message)
                 continue
-            overdue[entry.pod] = replace(entry, evicted_at=now)
-            cluster.failures.add_move(pod, replace(entry, evicted_at=now, closed_until=now + REMEMBERED_SECONDS))
+            cluster.failures.add_move(pod, now)
             self._evictions.decided(((pod,),), now, RETRY_SECONDS)
             self._due = 0.0
             message = f"{_lateness(pod)}; it is evicted to be replaced on another node"
@@ -137,9 +139,9 @@ class OverdueStarts(LoopPart):
             return
         if pod.spec.node_name != move.node:
             if move.evicted_at // 1 <= seconds_of(pod.bound_at):
-                self._pods.moved[move.controller] = replace(move, has_helped=True)
+                self._pods.note_helped(move)
         elif move.closed_until and pod.key in self._pods.overdue:
-            self._pods.moved[move.controller] = replace(move, closed_until=move.evicted_at)
+            self._pods.set_closed_until(move, move.evicted_at)
 
     def _opened(self, now: float) -> ClusterEvent | None:
         """Open the nodes whose time is over, that have started a pod, or that are no worse than another one."""
@@ -147,7 +149,8 @@ class OverdueStarts(LoopPart):
         for controller, move in self._pods.moved.items():
             is_cleared = move.node not in self._cluster.failures.doubts or len(self._pods.nodes_of(controller)) > 1
             if move.closed_until and (move.closed_until <= now or is_cleared):
-                self._pods.moved[controller], wake = replace(move, closed_until=0.0), ClusterEvent.NODE
+                self._pods.set_closed_until(move, 0.0)
+                wake = ClusterEvent.NODE
         return wake
 
     def _follow(self, pod: Pod, *, is_removed: bool) -> None:
@@ -156,8 +159,8 @@ class OverdueStarts(LoopPart):
         if (known := self._pods.overdue.get(key)) is not None:
             if known.deadline == deadline:
                 return
-            del self._pods.overdue[key]
-            self._cluster.failures.unstarted_changed()
+            self._pods.remove(key)
+            self._unjudged.pop(key, None)
         if deadline != self._deadlines.get(key, inf):
             self._set_deadline(key, deadline)
 

@@ -17,7 +17,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.candidates import consolidate_after
-from dra_scheduling.disruption.do_not_disrupt import asks_to_stay, is_protected
+from dra_scheduling.disruption.do_not_disrupt import asks_to_stay
 from dra_scheduling.disruption.methods import EMPTY
 from dra_scheduling.disruption.nodepool_budgets import Tally, allowed
 from dra_scheduling.disruption.view import held_nodes
@@ -30,6 +30,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 from dra_scheduling.nodeclaims.conditions import is_own
+from dra_scheduling.nodeclaims.kept_nodes import is_protected
 from dra_scheduling.nodeclaims.termination import is_drained_from
 from dra_scheduling.provisioning import PlanOptions
 from dra_scheduling.provisioning.gangs.waiting import awaits_nodes
@@ -160,7 +161,7 @@ class PoolRoom:
         """Return when the pods that are on a node or wait for it have ended, None if it will stay."""
         cluster, now, node = self._cluster, self._now, node_claim.status.node_name
         state = cluster.nodes.get(node)
-        if is_protected(node_claim.metadata) or (state and is_protected(state.node.metadata)):
+        if is_protected(node_claim, state.node if state else None):
             return None
         awaited = [end for end in self._times.ends_on(node) if is_drained_from(end.occupant.pod)] if state else []
         leaving, ends = {end.occupant.uid for end in awaited}, [end.time for end in awaited]

@@ -20,6 +20,7 @@ from dra_scheduling.nodeclaims.conditions import GIVEN_UP, INITIALIZED, LAUNCHED
 from dra_scheduling.nodeclaims.initialization import is_given_up
 from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT
 from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
+from dra_scheduling.nodeclaims.running_jobs import is_empty
 from dra_scheduling.nodeclaims.unfit_mark import unfit_mark
 from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.nodeclaim_builder import is_custom_label
@@ -67,7 +68,7 @@ def unused_nodes_for(cluster: Cluster, pod: Pod) -> Iterator[tuple[NodeClaim, No
             continue
         # A node that is marked goes once its failure is counted. A plan before that would miss the back-off.
         is_as_planned = all(taint in claim.spec.taints for taint in state.node.spec.taints)
-        if (is_as_planned or unfit_mark(claim)) and all(charge.is_daemon for charge in state.charges.values()):
+        if (is_as_planned or unfit_mark(claim)) and is_empty(cluster.placements.pods_on(state.node.name)):
             yield claim, state.node
 
 
