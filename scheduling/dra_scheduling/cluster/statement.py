@@ -1,13 +1,10 @@
-"""One transaction over what a cluster assumes: pods evicted and placed, claims allocated, NodeClaims opened.
+"""One transaction over what a cluster assumes: pods evicted and placed, nodes closed, devices published.
 
 A statement is for trying things: it does them to the cluster itself, so that every rule sees their effect, and takes
 them back. There is one journal with the inverse of every step, those of the ledger and of kept answers included, so
 that a rollback costs what was done and nothing else. Who did not look meanwhile has nothing to look at again.
 
-It stands beside the cluster and not in `state/`, because NodeClaims are part of it and the inventory is above that.
-
-The loop never commits: it rolls a trial back and assumes the result. `commit`, `promise` and `nominate` exist for other
-programs.
+Nothing of a statement is ever kept: the loop rolls a trial back, and then assumes its result.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
@@ -15,7 +12,6 @@ from enum import Enum, auto
 from functools import partial
 from typing import NamedTuple, Self
 
-import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
@@ -27,16 +23,13 @@ from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.evaluate import WHOLE_BUDGET, Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.inventory import Inventory
-from dra_scheduling.inventory.nominations import Nominee, with_nominees
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.claims import AllocationResult, ResourceClaim
-from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim, volume_claims
-from dra_scheduling.model.pods import Node, Pod, PodStatus, claim_keys
+from dra_scheduling.model.pods import Pod, PodStatus, claim_keys
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.state.assignments import Assignment, Promise
+from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.change_log import ChangeLog, LogMark
 from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
@@ -70,7 +63,6 @@ class StatementParts(NamedTuple):
     classes: ClassIndex
     claims: ClaimBook
     placements: Commitments
-    inventory: Inventory
     volumes: VolumeBook
 
 
@@ -79,31 +71,6 @@ class Checkpoint(NamedTuple):
 
     length: int
     log: LogMark
-
-
-class StatementDecisions(msgspec.Struct, frozen=True, kw_only=True):
-    """What a committed statement decided.
-
-    Assignments, promises, allocations and NodeClaims count from now on. Evicted pods count until the API server shows
-    that they are gone, so that nothing of theirs is free in between.
-    """
-
-    evictions: tuple[Pod, ...] = ()
-    assignments: tuple[Assignment, ...] = ()
-    promises: tuple[Promise, ...] = ()
-    allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()
-    node_claims: tuple[NodeClaim, ...] = ()
-
-    def count_in(self, placements: Commitments, claims: ClaimBook, inventory: Inventory) -> None:
-        """Let the decisions count in a cluster. A loop that goes on from a snapshot does the same."""
-        for assignment in self.assignments:
-            placements.assume(assignment)
-        for promise in self.promises:
-            placements.promise(promise)
-        for key, allocation in self.allocations:
-            claims.assume(key, allocation)
-        for claim in self.node_claims:
-            inventory.assume(claim)
 
 
 class _Eviction(NamedTuple):
@@ -115,24 +82,21 @@ class _Eviction(NamedTuple):
 
 
 class Statement:
-    """A context in which a cluster is changed by trial: leaving it undoes everything that was not committed.
+    """A context in which a cluster is changed by trial: leaving it undoes everything.
 
-    Statements nest: leaving an inner one undoes only its own steps. Only the outermost one can be committed.
+    Statements nest: leaving an inner one undoes only its own steps.
     """
 
     def __init__(self, parts: StatementParts, offers: dict[frozenset[str], int] | None = None) -> None:
         self._offers = {} if offers is None else offers
         self._parts = parts
         self._journal, self._changes = parts.journal, parts.changes
-        self._claims, self._placements, self._inventory = parts.claims, parts.placements, parts.inventory
+        self._claims, self._placements = parts.claims, parts.placements
         self._start: Checkpoint | None = None
         self._is_nested = False
         self._evicted: dict[str, _Eviction] = {}
         self._originals: dict[ObjectKey, ResourceClaim] = {}
-        self._allocated: dict[ObjectKey, AllocationResult] = {}
         self._unreserved: dict[ObjectKey, str] = {}
-        self._assumed: dict[str, Assignment | Promise] = {}
-        self._opened: dict[str, NodeClaim] = {}
 
     def __enter__(self) -> Self:
         self._is_nested = self._journal.is_open
@@ -143,7 +107,12 @@ class Statement:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._end()
+        if self._start is not None:
+            self.rollback(self._start)
+            if not self._is_nested:
+                self._changes.finish()
+                self._journal.close()
+            self._start = None
 
     @property
     def evicted(self) -> tuple[Pod, ...]:
@@ -183,7 +152,7 @@ class Statement:
     def recreate(self, pod: Pod) -> Pod:
         """Return the pending pod that a controller would create for one that is gone, with its templates' claims.
 
-        Roll this back before the pod is restored or the statement is committed.
+        Roll this back before the pod is restored.
         """
         successor = successor_of(pod)
         for claim in filter(None, map(self._claims.get, claim_keys(pod).values())):
@@ -252,7 +221,6 @@ class Statement:
 
     def assume(self, assignment: Assignment) -> None:
         """Count the pod as placed, with its devices."""
-        self._note(self._assumed, assignment.pod.metadata.uid, assignment)
         self._placements.assume(assignment)
 
     def promise(self, assignment: Assignment, victims: Iterable[Pod]) -> None:
@@ -270,55 +238,19 @@ class Statement:
             if uid not in self._evicted and not victim.metadata.is_deleting:
                 raise ValueError(f"Pod {victim.key} is neither evicted by this statement nor terminating")
         claims = {one.key for victim in going.values() for one in self._claims_of(victim) if not one.reserving_group}
-        promise = as_promise(assignment, going, sorted(claims))
-        self._note(self._assumed, assignment.pod.metadata.uid, promise)
-        self._placements.promise(promise)
-
-    def allocate(self, claim: ResourceClaim, allocation: AllocationResult) -> None:
-        """Give devices to a claim before its first pod has a place."""
-        known = self._claims.get(claim.key)
-        if known is None or known.metadata.uid != claim.metadata.uid:
-            raise ValueError(f"ResourceClaim {claim.key} is not in the cluster, or another one of its name is")
-        if claim.key not in self._originals:
-            self._note(self._originals, claim.key, known)
-        self._note(self._allocated, claim.key, allocation)
-        self._settle_claim(claim.key)
+        self._placements.promise(as_promise(assignment, going, sorted(claims)))
 
     def release(self, source: Source) -> None:
         """Let one source hold no devices: a remedy to be tried, whatever would have to happen for it."""
         self._claims.hold(source, Held(""))
 
     def publish(self, key: PoolKey, slices: Iterable[ResourceSlice]) -> None:
-        """Let a pool consist of these slices. A commit does not keep this."""
+        """Let a pool consist of these slices."""
         # Slices are known by name, and one of another pool may have such a name by now. No real name has a space.
         suffix = f" {key.driver}/{key.pool}"
         renamed = (replace(one, metadata=replace(one.metadata, name=one.metadata.name + suffix)) for one in slices)
         before = self._replace_pool(key, renamed)
         self._journal.note(lambda: self._replace_pool(key, before))
-
-    def open(self, node_claim: NodeClaim) -> None:
-        """Count a NodeClaim as decided, new or with more nominated pods."""
-        name = node_claim.name
-        before = self._inventory.decided(name)
-        self._note(self._opened, name, node_claim)
-        self._journal.note(lambda: self._inventory.forget(name) if before is None else self._inventory.assume(before))
-        self._inventory.assume(node_claim)
-
-    def nominate(self, pod: Pod, host: Node | NodeClaim) -> None:
-        """Let the pod wait for a host that is there or was opened; any other is a `ValueError`.
-
-        A NodeClaim names it behind the pods that it names already. A node holds room and ports for it, but no devices,
-        until the pods that are evicted from it or terminating on it are gone.
-        """
-        if isinstance(host, Node):
-            terminating = (one for one in self._placements.pods_on(host.name) if one.metadata.is_deleting)
-            evicted = (one for one in self.evicted if one.spec.node_name == host.name)
-            self.promise(Assignment(pod=pod, node=host.name), (*terminating, *evicted))
-            return
-        known = self._inventory.claims.get(host.name)
-        if known is None:
-            raise ValueError(f"there is no NodeClaim {host.name}")
-        self.open(with_nominees(known, (Nominee.of(pod),)))
 
     def checkpoint(self) -> Checkpoint:
         """Return the present as a point to come back to."""
@@ -328,35 +260,6 @@ class Statement:
         """Undo everything since the point, which stays valid. A point of undone history is a `ValueError`."""
         self._journal.rollback(point.length)
         self._changes.rewind(point.log)
-
-    def commit(self) -> StatementDecisions:
-        """Make the statement's decisions final, and return them."""
-        if self._is_nested:
-            raise ValueError("a statement cannot be committed while an outer one is open")
-        placed = [one for uid, one in self._assumed.items() if uid not in self._evicted]
-        decided = StatementDecisions(
-            evictions=self.evicted,
-            assignments=tuple(one for one in placed if isinstance(one, Assignment)),
-            promises=tuple(self._without_restored(one) for one in placed if isinstance(one, Promise)),
-            allocations=tuple(self._allocated.items()),
-            node_claims=tuple(self._opened.values()),
-        )
-        self._end()
-        decided.count_in(self._placements, self._claims, self._inventory)
-        return decided
-
-    def _without_restored(self, promise: Promise) -> Promise:
-        """Return the promise without victims that were put back after it was made: they would be waited for forever."""
-        going = (uid for uid in promise.victims if uid in self._evicted or self._placements.is_terminating(uid))
-        return replace(promise, victims=tuple(going))
-
-    def _end(self) -> None:
-        if self._start is not None:
-            self.rollback(self._start)
-            if not self._is_nested:
-                self._changes.finish()
-                self._journal.close()
-            self._start = None
 
     def _replace_pool(self, key: PoolKey, slices: Iterable[ResourceSlice]) -> list[ResourceSlice]:
         pools = self._parts.pools
@@ -393,7 +296,7 @@ class Statement:
         return (*used, *self._claims.special_claims_of(pod))
 
     def _settle_claim(self, key: ObjectKey) -> None:
-        """Let the claim be what follows from its state at first, from who is gone, and from what it was given."""
+        """Let the claim be what follows from its state at first, and from who is gone."""
         before = self._claims.get(key)
         if before is None:
             return
@@ -402,7 +305,7 @@ class Statement:
         gone = {one.pod.metadata.uid for one in evictions if one.as_ is EvictedAs.GONE} | {self._unreserved.get(key)}
         users = tuple(user for user in original.reserved_for if user.uid not in gone)
         is_left = bool(original.reserved_for) and not users and not self._claims.intended_consumers(key)
-        allocation = self._allocated.get(key, None if is_left else original.allocation)
+        allocation = None if is_left else original.allocation
         if users == before.status.reserved_for and allocation is before.status.allocation:
             return
         self._journal.note(lambda: self._claims.apply(before))

@@ -10,6 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec import Struct
 
+from dra_builders.ledgers import hold
 from dra_builders.values import (
     GPU_DRIVER,
     NIC_DRIVER,
@@ -179,7 +180,7 @@ def solved(world: World) -> Allocated | Impossible | Exhausted:
     index, ledger = PoolIndex(), Ledger()
     for piece in world.slices:
         index.apply(piece)
-    ledger.hold(Source("claim", "other"), "other", sorted(world.taken))
+    hold(ledger, Source("claim", "other"), "other", sorted(world.taken))
     parsed = [parse_claim(f"c{number}", spec, CLASSES) for number, spec in enumerate(world.claims)]
     claims = [claim for claim in parsed if isinstance(claim, ParsedClaim)]
     assert len(claims) == len(parsed)

@@ -5,6 +5,7 @@ import itertools
 import pytest
 from msgspec.structs import replace
 
+from dra_builders.ledgers import hold
 from dra_builders.values import (
     GPU_DRIVER,
     NIC_DRIVER,
@@ -58,7 +59,7 @@ class World:
         self.ledger = Ledger()
         for piece in slices:
             self.pools.apply(piece)
-        self.ledger.hold(Source("claim", "other"), "other", taken)
+        hold(self.ledger, Source("claim", "other"), "other", taken)
 
     def solve(
         self, *specs: ResourceClaimSpec, node: NodePlace = N1, budget: int = 10_000

@@ -9,6 +9,7 @@ from random import Random
 import pytest
 
 from dra_builders import manifests
+from dra_builders.ledgers import hold
 from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, dra
 from dra_kube.api import Json
@@ -190,7 +191,7 @@ def indexed(nodes: dict[str, Json], cooling: tuple[str, ...] = ()) -> tuple[Pool
     for node, case in nodes.items():
         for piece in slices(case, node):
             index.apply(read(piece))
-        ledger.hold(Source("claim", node), node, [DeviceID(DRIVERS[name[0]], node, name) for name in taken(case)])
+        hold(ledger, Source("claim", node), node, [DeviceID(DRIVERS[name[0]], node, name) for name in taken(case)])
     return index, ledger
 
 

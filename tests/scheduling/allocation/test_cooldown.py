@@ -3,6 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
+from dra_builders.ledgers import hold
 from dra_builders.values import (
     GPU_DRIVER,
     all_request,
@@ -107,8 +108,8 @@ def test_whoever_watches_gets_what_he_would_get_at_any_time() -> None:
 def test_a_device_cools_down_when_nobody_has_it_any_more() -> None:
     warm, id_ = CoolingDown(), DeviceID(GPU_DRIVER, "n1", "gpu-0")
     ledger = Ledger(warm)
-    ledger.hold(Source("bindrequest", "b"), "c", [id_])
-    ledger.hold(Source("claim", "c"), "c", [id_])
+    hold(ledger, Source("bindrequest", "b"), "c", [id_])
+    hold(ledger, Source("claim", "c"), "c", [id_])
     ledger.release(Source("bindrequest", "b"))
     assert not warm
     ledger.release(Source("claim", "c"))
@@ -119,9 +120,9 @@ def test_what_a_plan_only_thought_of_stays_cold() -> None:
     warm = CoolingDown()
     journal = Journal()
     ledger = Ledger(warm, journal)
-    ledger.hold(Source("claim", "c"), "c", [DeviceID(GPU_DRIVER, "n1", "gpu-1")])
+    hold(ledger, Source("claim", "c"), "c", [DeviceID(GPU_DRIVER, "n1", "gpu-1")])
     journal.open()
-    ledger.hold(Source("plan", "p"), "c", [DeviceID(GPU_DRIVER, "n1", "gpu-0")])
+    hold(ledger, Source("plan", "p"), "c", [DeviceID(GPU_DRIVER, "n1", "gpu-0")])
     ledger.release(Source("claim", "c"))
     journal.rollback(0)
     assert not warm

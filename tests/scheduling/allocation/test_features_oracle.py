@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 from msgspec import Struct
 from msgspec.structs import replace
 
+from dra_builders.ledgers import hold
 from dra_builders.values import GPU_DRIVER, cel, claim_spec, device, device_class, pool, resource_slice
 from dra_scheduling.allocation.allocator import allocate, fulfil
 from dra_scheduling.allocation.claims.query import ClaimQuery
@@ -301,7 +302,7 @@ def solved(
         id_ = DeviceID(GPU_DRIVER, "p", f"d{number}")
         if thing.used is not None:
             shares = [Share(id_, "s", ((f"{GPU_DRIVER}/m", thing.used * NANO_PER_UNIT),))] if thing.used else []
-            ledger.hold(Source("claim", f"d{number}"), f"d{number}", [] if thing.used else [id_], shares)
+            hold(ledger, Source("claim", f"d{number}"), f"d{number}", [] if thing.used else [id_], shares)
     claims = [parse_claim(f"c{number}", spec_of(claim), CLASSES, FEATURES) for number, claim in enumerate(world.claims)]
     parsed = [claim for claim in claims if isinstance(claim, ParsedClaim)]
     assert len(parsed) == len(claims)

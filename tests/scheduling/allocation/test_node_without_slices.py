@@ -168,8 +168,8 @@ def test_a_selector_with_two_terms_is_named_on_the_nodes_it_means_until_it_goes(
     def said(rack: str) -> str:
         return told(survey(query, NodePlace(rack, {"rack": rack}), index, Ledger()))
 
-    assert index.apply(ignored).concerns("a")
+    assert index.apply(ignored).is_everywhere
     assert said("a").endswith("ResourceSlice racks are ignored: a nodeSelector must have exactly one term)")
     assert said("c") == NOTHING_PUBLISHED
-    assert index.remove("racks").concerns("a")
+    assert index.remove("racks").is_everywhere
     assert said("a") == NOTHING_PUBLISHED

@@ -109,7 +109,8 @@ def test_what_a_victim_hands_over_within_its_queue_counts_once() -> None:
         (found,) = allocate_each(cluster, cluster.pending())
         assert isinstance(found, Assignment)
         trial.promise(found, [victim])
-        trial.commit()
+        (promise,) = cluster.placements.promised()
+    cluster.placements.promise(promise)
 
     assert [gpus(kind("top")) for kind in (charges.charged, charges.staying, charges.leaving)] == [1, 1, 1]
 

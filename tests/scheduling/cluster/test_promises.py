@@ -26,7 +26,7 @@ from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -69,7 +69,8 @@ def preempting() -> Scheduler:
     with scheduler.cluster.statement() as trial:
         trial.evict(VICTIM, EvictedAs.GONE)
         trial.promise(assignment_in(scheduler.cluster), [VICTIM])
-        assert trial.commit().assignments == ()
+        (promise,) = scheduler.cluster.placements.promised()
+    scheduler.cluster.placements.promise(promise)
     scheduler.observe(ObjectChanged(OTHER), 0)
     return scheduler
 
@@ -119,13 +120,9 @@ def test_a_promise_is_part_of_a_snapshot() -> None:
 
 
 def test_a_pod_that_stays_is_no_victim() -> None:
-    with scheduler_of(*ONE_GPU, VICTIM).cluster.statement() as trial:
-        with pytest.raises(ValueError, match="neither evicted"):
-            trial.promise(Assignment(pod=PREEMPTOR, node="n1"), [VICTIM])
-        trial.evict(VICTIM, EvictedAs.GONE)
-        trial.nominate(PREEMPTOR, node("n1"))
-        trial.restore(VICTIM)
-        assert [one.victims for one in trial.commit().promises] == [()]
+    cluster = scheduler_of(*ONE_GPU, VICTIM).cluster
+    with cluster.statement() as trial, pytest.raises(ValueError, match="neither evicted"):
+        trial.promise(Assignment(pod=PREEMPTOR, node="n1"), [VICTIM])
 
 
 @pytest.mark.parametrize(("nominated", "left"), [("n1", "n2"), ("n2", "n1")])
@@ -133,9 +130,7 @@ def test_a_pod_that_stays_is_no_victim() -> None:
 def test_a_nominated_pod_gets_its_node_whoever_comes_first(name: str, nominated: str, left: str) -> None:
     whole = container(requests={"cpu": str(node("n1").status.allocatable["cpu"])})
     cluster = scheduler_of(node("n1"), node("n2"), pod("a", whole), pod("b", whole)).cluster
-    with cluster.statement() as trial:
-        trial.nominate(pod(name, whole), node(nominated))
-        trial.commit()
+    cluster.placements.promise(Promise(assignment=Assignment(pod=pod(name, whole), node=nominated)))
     nodes = {one.pod.metadata.name: one.node for one in answers_of(cluster) if isinstance(one, Assignment)}
     assert nodes == {"a": left, "b": left, name: nominated}
 
@@ -156,7 +151,7 @@ def test_a_node_must_pass_with_and_without_a_nominated_pod(
     nominee, asking = labelled("first", first), labelled("second", second)
     cluster = scheduler_of(*nodes, bound(labelled("running", {APP: "web"})), nominee, asking).cluster
     with cluster.statement() as trial:
-        trial.nominate(nominee, nodes[1])
+        trial.promise(Assignment(pod=nominee, node="n2"), ())
         point = trial.checkpoint()
         assert nodes_for(cluster, trial, asking) == if_nominated
         trial.assume(Assignment(pod=nominee, node="n2"))
@@ -167,27 +162,25 @@ def test_a_node_must_pass_with_and_without_a_nominated_pod(
 
 def with_allocated_claim() -> Cluster:
     cluster = scheduler_of(*ONE_GPU).cluster
-    with cluster.statement() as trial:
-        trial.allocate(CLAIMS["preemptor"], assignment_in(cluster).claims[0].allocation)
-        trial.commit()
+    cluster.claims.assume(CLAIMS["preemptor"].key, assignment_in(cluster).claims[0].allocation)
     return cluster
 
 
-def test_a_committed_allocation_is_kept_for_the_pods_of_its_claim() -> None:
+def test_an_assumed_allocation_is_kept_for_the_pods_of_its_claim() -> None:
     cluster = with_allocated_claim()
     cluster.apply(OTHER)
     cluster.apply(CLAIMS["preemptor"])
     assert [one.pod for one in answers_of(cluster) if isinstance(one, Assignment)] == [PREEMPTOR]
 
 
-def test_a_committed_allocation_follows_the_api_server_once_that_shows_one() -> None:
+def test_an_assumed_allocation_follows_the_api_server_once_that_shows_one() -> None:
     cluster = with_allocated_claim()
     cluster.apply(allocated(CLAIMS["preemptor"], GPU))
     cluster.apply(CLAIMS["preemptor"])
     assert not cluster.ledger.is_taken(GPU)
 
 
-def test_a_committed_allocation_ends_with_its_claim() -> None:
+def test_an_assumed_allocation_ends_with_its_claim() -> None:
     cluster = with_allocated_claim()
     assert cluster.remove(ResourceClaim, CLAIMS["preemptor"].key) & ClusterEvent.DEVICES
     assert not cluster.ledger.is_taken(GPU)

@@ -1,4 +1,4 @@
-"""A statement changes the cluster by trial: what is not committed is undone, at the cost of what was done."""
+"""A statement changes the cluster by trial: all is undone, at the cost of what was done."""
 
 from collections.abc import Callable
 
@@ -11,7 +11,6 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.disruption import DisruptionView
 from dra_scheduling.disruption.simulate_scheduling import simulation
-from dra_scheduling.inventory.nominations import nominees_of
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment
@@ -69,31 +68,6 @@ def test_a_claim_of_two_pods_keeps_its_devices_until_both_are_gone() -> None:
         assert cluster.ledger.taken_count == 1
 
 
-def test_what_a_statement_commits_counts_and_its_victims_count_until_they_are_gone() -> None:
-    cluster = full()
-    with cluster.statement() as trial:
-        trial.evict(named(cluster, "runs-0"), EvictedAs.GONE)
-        (found,) = placed(cluster)
-        trial.assume(found)
-        decided = trial.commit()
-    assert [one.metadata.name for one in decided.evictions] == ["runs-0"]
-    assert decided.assignments == (found,)
-    assert cluster.placements.assumed() == (found,)
-    (device,) = (result.device_id for result in found.claims[0].allocation.devices.results)
-    cluster.remove(Pod, ObjectKey("default", "runs-0"))
-    assert cluster.ledger.is_taken(device)
-
-
-def test_a_nominated_pod_stands_behind_those_that_the_nodeclaim_names_already() -> None:
-    cluster = full()
-    with cluster.statement() as trial:
-        trial.nominate(named(cluster, "runs-0"), cluster.inventory.claims["claim-n0"])
-        trial.nominate(named(cluster, "waits"), cluster.inventory.claims["claim-n0"])
-        named_now = [one.key.name for one in nominees_of(cluster.inventory.claims["claim-n0"])]
-        assert named_now == ["runs-0", "waits"]
-    assert nominees_of(cluster.inventory.claims["claim-n0"]) == ()
-
-
 @pytest.mark.parametrize("nodes", [1, 40])
 def test_a_rollback_costs_what_was_done_however_large_the_cluster_is(nodes: int) -> None:
     cluster = full(nodes)
@@ -102,7 +76,7 @@ def test_a_rollback_costs_what_was_done_however_large_the_cluster_is(nodes: int)
         trial.evict(named(cluster, "runs-0"), EvictedAs.GONE)
         (found,) = placed(cluster)
         trial.assume(found)
-    assert cluster.journal.undone == 15
+    assert cluster.journal.undone == 14
     assert cluster.changes.end == end
 
 
@@ -138,14 +112,6 @@ def test_the_possible_victims_follow_a_trial_and_its_rollback(*, was_read: bool)
     assert leaving() == {"n0": False, "n1": False, "n2": False}
 
 
-def test_only_the_outermost_statement_can_be_committed() -> None:
-    cluster = full()
-    with cluster.statement(), pytest.raises(ValueError, match="is open"), cluster.statement() as inner:
-        inner.commit()
-    with cluster.statement() as again:
-        assert again.evicted == ()
-
-
 def test_a_checkpoint_of_undone_history_is_refused() -> None:
     cluster = full()
     with cluster.statement() as trial:
@@ -159,16 +125,16 @@ def test_a_checkpoint_of_undone_history_is_refused() -> None:
 
 def test_a_trial_that_fails_is_undone_too() -> None:
     cluster = full()
-    with pytest.raises(ValueError, match="there is no NodeClaim claim-n1"):
-        nominate_in_vain(cluster)
+    with pytest.raises(ValueError, match="there is no Node n1"):
+        promise_in_vain(cluster)
     assert cluster.pod(ObjectKey("default", "runs-0")) is not None
     assert placed(cluster) == []
 
 
-def nominate_in_vain(cluster: Cluster) -> None:
+def promise_in_vain(cluster: Cluster) -> None:
     with cluster.statement() as trial:
         trial.evict(named(cluster, "runs-0"), EvictedAs.GONE)
-        trial.nominate(named(cluster, "waits"), full(2).inventory.claims["claim-n1"])
+        trial.promise(Assignment(pod=named(cluster, "waits"), node="n1"), ())
 
 
 def test_only_what_a_statement_evicted_can_be_restored() -> None:
@@ -274,12 +240,8 @@ def decide_and_assume(cluster: Cluster, trial: Statement) -> None:
 COSTS: dict[str, tuple[int, Callable[[Cluster, Statement], object]]] = {
     "terminating": (2, lambda cluster, trial: trial.evict(named(cluster, "user"), EvictedAs.TERMINATING)),
     "gone": (5, lambda cluster, trial: trial.evict(named(cluster, "user"), EvictedAs.GONE)),
-    "decide and assume": (9, decide_and_assume),
+    "decide and assume": (8, decide_and_assume),
     "close": (2, lambda _, trial: trial.close("n0")),
-    "nominate": (
-        2,
-        lambda cluster, trial: trial.nominate(named(cluster, "waits"), cluster.inventory.claims["claim-n0"]),
-    ),
 }
 
 

@@ -9,6 +9,7 @@ from dra_cases.sampling import sample_size
 from dra_cases.trials import (
     OPERATIONS,
     Operation,
+    allocate_each,
     answers_of,
     carry_out,
     events_of_emptying,
@@ -82,14 +83,11 @@ def test_a_rollback_leaves_what_was_done_before_its_checkpoint(
 
 
 @settings(max_examples=sample_size(40), deadline=None)
-@given(seeds, operations, operations)
-def test_what_was_committed_outlasts_later_trials(seed: int, kept: list[Operation], done: list[Operation]) -> None:
+@given(seeds, operations)
+def test_what_was_decided_outlasts_later_trials(seed: int, done: list[Operation]) -> None:
     cluster, untouched = living_cluster(seed), living_cluster(seed)
     for each in (cluster, untouched):
-        with each.statement() as statement:
-            for one in kept:
-                carry_out(each, statement, one)
-            statement.commit()
+        allocate_each(each, each.pending())
     with cluster.statement() as statement:
         for one in done:
             carry_out(cluster, statement, one)
@@ -101,4 +99,4 @@ def test_what_was_committed_outlasts_later_trials(seed: int, kept: list[Operatio
 
 def test_every_operation_of_a_statement_is_drawn() -> None:
     methods = {name for name, value in vars(Statement).items() if callable(value) and not name.startswith("_")}
-    assert methods - OPERATIONS.keys() == {"checkpoint", "rollback", "commit"}
+    assert methods - OPERATIONS.keys() == {"checkpoint", "rollback"}

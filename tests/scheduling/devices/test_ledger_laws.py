@@ -5,6 +5,7 @@ from collections.abc import Callable
 from hypothesis import given
 from hypothesis import strategies as st
 
+from dra_builders.ledgers import hold
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.devices.ledger import Charge, Held, Ledger, Share, Source
 from dra_scheduling.model.ids import DeviceID, PoolKey
@@ -20,7 +21,7 @@ SHARES = st.builds(
     st.sampled_from([(), (("m", 1),), (("m", 2), ("c", 1))]),
 )
 HOLDS = st.builds(
-    lambda source, devices, shares: lambda ledger: ledger.hold(source, source.uid, devices, shares),
+    lambda source, devices, shares: lambda ledger: hold(ledger, source, source.uid, devices, shares),
     st.sampled_from(SOURCES),
     st.lists(st.sampled_from(DEVICES), max_size=3),
     st.lists(SHARES, max_size=2, unique_by=lambda share: (share.device, share.share_id)),

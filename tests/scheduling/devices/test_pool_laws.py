@@ -102,4 +102,4 @@ def test_a_node_sees_something_else_only_after_a_change_that_concerned_it(change
         before = {place.name: usable(index, place) for place in PLACES}
         reach = index.remove(change) if isinstance(change, str) else index.apply(change)
         changed = {place.name for place in PLACES if usable(index, place) != before[place.name]}
-        assert all(reach.concerns(name) for name in changed)
+        assert reach.is_everywhere or changed <= reach.nodes

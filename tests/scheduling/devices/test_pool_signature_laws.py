@@ -4,6 +4,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
+from dra_builders.ledgers import hold
 from dra_builders.values import (
     all_request,
     claim,
@@ -72,7 +73,7 @@ def world(nodes: tuple[tuple[Content, Content], ...], names: str) -> tuple[PoolI
         for driver, content in zip(DRIVERS, pools, strict=True):
             index.apply(slice_of(place.name, driver, content, prefix))
             taken = [DeviceID(driver, place.name, f"d{number}") for number, one in enumerate(content) if one[2]]
-            ledger.hold(Source("claim", f"{place.name}-{driver}"), "somebody", taken)
+            hold(ledger, Source("claim", f"{place.name}-{driver}"), "somebody", taken)
     return index, ledger
 
 

@@ -157,9 +157,7 @@ def test_a_node_that_was_given_up_is_closed_and_goes_only_if_no_pod_has_come(
     if pod == "being bound":
         late = fleet.cluster.pod(ObjectKey("default", "late"))
         place, _ = decide_pod(fleet.cluster, late, SearchBudget(), NodeHints())
-        with fleet.cluster.statement() as statement:
-            statement.assume(place)
-            statement.commit()
+        fleet.cluster.placements.assume(place)
     disruptor = Disruptor(fleet.cluster, 10.0, deadlines=NO_DEADLINES, reporter=SILENT, removes_nodes=removes_nodes)
 
     disruptor.steps(seconds_of(NOW), is_quiet=False)

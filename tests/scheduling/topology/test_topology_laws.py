@@ -122,7 +122,7 @@ class RandomHistory:
                 trial.evict(pod, EvictedAs.GONE)
                 del pods[name]
             case 1 | 2, _:
-                trial.nominate(pod, self.cluster.nodes[node].node)
+                trial.promise(Assignment(pod=pod, node=node), ())
                 pods[name]["nominated"] = node
             case _:
                 trial.assume(Assignment(pod=pod, node=node))

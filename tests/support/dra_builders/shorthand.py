@@ -222,5 +222,5 @@ def ledger_of(claims: list[ResourceClaim]) -> Ledger:
     ledger = Ledger()
     for claim in claims:
         held = held_by(holder_of(claim), claim.status.allocation)
-        ledger.hold(Source("claim", claim.metadata.uid), held.holder, held.devices, held.shares)
+        ledger.put(Source("claim", claim.metadata.uid), held)
     return ledger

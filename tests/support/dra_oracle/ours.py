@@ -87,5 +87,5 @@ def _cluster(world: World, features: Features) -> tuple[PoolIndex, Ledger]:
     for number, result in enumerate(world.held):
         holder = f"held-{number}"
         held = held_by(holder, read_as(AllocationResult, {"devices": {"results": [result]}}))
-        ledger.hold(Source("claim", holder), holder, held.devices, held.shares)
+        ledger.put(Source("claim", holder), held)
     return index, ledger

@@ -3,6 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
+from dra_builders.ledgers import hold
 from dra_builders.values import (
     GPU_DRIVER,
     all_request,
@@ -86,10 +87,10 @@ def _allocated(query: ClaimQuery, node: NodePlace, index: PoolIndex, ledger: Led
 
 def test_nodes_of_which_other_devices_are_free_look_the_same() -> None:
     index, ledger, query = index_of(gpus("n1", "aabb"), gpus("n2", "xxyy")), Ledger(), query_of(PAIRS_OF_TWO)
-    ledger.hold(Source("claim", "c"), "c", [DeviceID(GPU_DRIVER, "n2", "n2-0"), DeviceID(GPU_DRIVER, "n1", "n1-3")])
+    hold(ledger, Source("claim", "c"), "c", [DeviceID(GPU_DRIVER, "n2", "n2-0"), DeviceID(GPU_DRIVER, "n1", "n1-3")])
     assert survey(query, N1, index, ledger).steps > 0
     assert survey(query, N2, index, ledger).steps > 0
-    ledger.hold(Source("claim", "c"), "c", [DeviceID(GPU_DRIVER, "n2", "n2-0"), DeviceID(GPU_DRIVER, "n1", "n1-1")])
+    hold(ledger, Source("claim", "c"), "c", [DeviceID(GPU_DRIVER, "n2", "n2-0"), DeviceID(GPU_DRIVER, "n1", "n1-1")])
     assert survey(query, N1, index, ledger).steps == 0
     found = fulfil(query, N1, index, ledger)
     assert isinstance(found, Allocated)
@@ -109,7 +110,7 @@ def test_values_that_agree_between_pools_look_different_from_others() -> None:
 
 def test_a_device_that_is_taken_keeps_a_request_for_all_from_a_node_that_looks_the_same_without_it() -> None:
     index, ledger, query = index_of(gpus("n1", "a"), gpus("n2", "aa")), Ledger(), query_of(claim_spec(all_request()))
-    ledger.hold(Source("claim", "c"), "c", [DeviceID(GPU_DRIVER, "n2", "n2-1")])
+    hold(ledger, Source("claim", "c"), "c", [DeviceID(GPU_DRIVER, "n2", "n2-1")])
     assert isinstance(survey(query, N1, index, ledger), Chosen)
     assert isinstance(survey(query, N2, index, ledger), Impossible)
 
@@ -137,7 +138,7 @@ def test_a_share_of_a_device_that_has_drawn_from_its_counters_looks_different() 
 
     index, ledger, query = index_of(on("n1", "6"), on("n2", "3")), Ledger(), query_of(PAIR)
     share = Share(DeviceID(GPU_DRIVER, "n1", "shared"), "s", ())
-    ledger.hold(Source("claim", "c"), "c", [], [share])
+    hold(ledger, Source("claim", "c"), "c", [], [share])
     index.teach(PoolKey(GPU_DRIVER, "n1"), ledger)
     assert isinstance(survey(query, N1, index, ledger), Chosen)
     assert isinstance(survey(query, N2, index, ledger), Impossible)
@@ -177,7 +178,7 @@ def test_a_taken_device_looks_different_and_a_freed_one_the_same_again() -> None
     index, ledger, query = index_of(gpus("n1")), Ledger(), query_of(PAIRS)
     source = Source("claim", "c")
     assert isinstance(survey(query, N1, index, ledger), Chosen)
-    ledger.hold(source, "c", [DeviceID(GPU_DRIVER, "n1", "n1-3")])
+    hold(ledger, source, "c", [DeviceID(GPU_DRIVER, "n1", "n1-3")])
     assert isinstance(survey(query, N1, index, ledger), Impossible)
     ledger.release(source)
     again = survey(query, N1, index, ledger)
@@ -209,7 +210,7 @@ def test_a_share_taken_of_a_device_looks_different() -> None:
     ledger, query = Ledger(), query_of(claim_spec(request()))
     assert isinstance(survey(query, N1, index, ledger), Chosen)
     share = Share(DeviceID(GPU_DRIVER, "n2", "d"), "s", ((f"{GPU_DRIVER}/memory", 1),))
-    ledger.hold(Source("claim", "c"), "c", [], [share])
+    hold(ledger, Source("claim", "c"), "c", [], [share])
     assert isinstance(survey(query, N2, index, ledger), Impossible)
 
 
