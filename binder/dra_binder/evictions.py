@@ -16,7 +16,7 @@ import msgspec
 
 from dra_binder.binding_conditions import in_short, seconds_between
 from dra_binder.gang_barrier import RECHECK_SECONDS
-from dra_binder.outcomes import TRANSIENT, GiveUp, Retry, Stop, stop_after
+from dra_binder.outcomes import TRANSIENT, GiveUp, Gone, Retry, Stop, stop_after
 from dra_binder.plan import Bound, Plan, binding_state, make_plan, special_claim, special_names
 from dra_binder.ports import CLAIM_QUOTA, Ports
 from dra_binder.prechecks import special_claims
@@ -50,10 +50,14 @@ class EvictionAttempt:
 
     async def run(self) -> Evicted | Bound | Stop:
         """Return that all victims are evicted, or why they are not. Raises `ApiError`."""
+        if self._promise.spare_for:
+            # It has no owner, so nobody else would delete it.
+            return Gone("an earlier release wrote it for a pod that did not exist yet")
         if self._progress.request.phase == PENDING:
             return Evicted()
         stop = (
-            (None if self._promise.spare_for else await self._revoked() or await self._dry_run_bind())
+            await self._revoked()
+            or await self._dry_run_bind()
             or await self._for_each_victim(self._dry_run)
             or await self._progress.wait_while(self._seconds_at_barrier)
             or await self._for_each_victim(self._evict)

@@ -12,7 +12,6 @@ from dra_binder.ports import Ports
 from dra_binder.settings import BinderSettings
 from dra_binder.steps import read_pod
 from dra_kube.errors import ApiError, ConflictError, MissingError
-from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import PENDING, PREPARED, BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
@@ -49,16 +48,12 @@ class Progress:
         self.since = request.status.last_attempt_time if request.phase == PENDING else ""
 
     async def waiting_pod(self) -> Pod | Bound | Stop:
-        """Return the pod if it still waits for what the BindRequest says. That of a spare need not exist yet."""
+        """Return the pod if it still waits for what the BindRequest says."""
         current = self._shown()
         if current is None or current.metadata.is_deleting:
             return Gone(f"BindRequest {self.request.key} was deleted")
         if current.metadata.generation != self.request.metadata.generation:
             return Gone(f"BindRequest {self.request.key} was replaced by a newer decision")
-        if (member := self.request.spare_for) is not None:
-            pod, future = self.ports.view.pod(member), Pod(ObjectMeta(name=member.name, namespace=member.namespace))
-            self.pod = future if pod is None or pod.spec.node_name else pod
-            return self.pod
         pod = self.ports.view.pod(self.request.pod_key)
         if pod is None or pod.metadata.uid != self.request.pod_uid:
             # The BindRequest may have come faster than its pod.

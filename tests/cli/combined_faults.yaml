@@ -19,7 +19,7 @@ dead-node-replica-at-the-limit.yaml: {bound: next, nodes: n3}
 endless-grove-clique.yaml: {bound: small-0 small-1}
 endless-notebook.yaml: {bound: small-0 small-1}
 endless-ray-service.yaml: {bound: small-0 small-1}
-# No part of a gang is moved. left has no spare in its rack, so the gang is stale and starts anew, whole.
+# No part of a gang is moved. left has no room in its rack, so the gang is stale and starts anew, whole.
 move-of-a-part-that-has-a-spare.yaml: {evicted: &all left-0 left-1 right-0 right-1, bound: *all, nodes: b2 b3 c1 c2}
 overdue-at-the-start.yaml: {says: "reserved for it, and is expected to be free by 2026-05-04T14:00:00Z"}
 passed-by-another-queue.yaml: {starts: {own-*: 4}}

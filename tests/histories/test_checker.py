@@ -536,8 +536,8 @@ CASES = SERVICE_CASES | {
         [A, B, ev.Down(20), *CRASHED, ev.Deleted("v0"), ev.Gone("v0"), 20, *running("p", queue="b"), ev.Stopped()],
     ),
     "a higher priority takes it": ("", [A, B, *CRASHED, *running("p", queue="a", priority=1), 70, *stale("v0")]),
-    "the failed pod's GPU is tainted, and there is no other": ("", crashed_with_tainted("1", "2", "3")),
-    "there is another": ("place", crashed_with_tainted("1", "2")),
+    "the failed pod's GPU is tainted": ("", crashed_with_tainted("1", "2")),
+    "another GPU is tainted": ("place", crashed_with_tainted("2")),
     "a gang waits beside room": ("start", [*pending("v", 2, 2), ev.Stopped()]),
     "the room is reserved for another job": (
         "",

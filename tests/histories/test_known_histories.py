@@ -157,7 +157,7 @@ CASES = {
         ),
         ["w-work-0-0-0", "w-work-0-1-1", "w-work-1-0-2", "w-work-1-1-3"],
     ),
-    "there is a spare for only some of the lost members": (
+    "there is room for only some of the lost members": (
         plan([2, 4], [Wish("w", "Ray", size=2, surplus=1, copies=2, lag=1)], Step(100, "lose", "n0")),
         [],
     ),

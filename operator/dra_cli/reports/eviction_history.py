@@ -160,7 +160,7 @@ class EvictionHistory:
                     time=request.status.last_attempt_time or self._snapshot.now,
                     reason=promise.cause_of(victim),
                     message=promise.meaning_of(victim),
-                    preemptor=request.spare_for or request.pod_key,
+                    preemptor=request.pod_key,
                     source=BY_PROMISE,
                     **_places(victim_annotations(pod) if pod else {}),
                 )

@@ -173,7 +173,7 @@ class SimulatedEvictions:
                 pod=pod,
                 reason=promise.cause_of(victim),
                 time=self._api.time,
-                preemptor=request.spare_for or request.pod_key,
+                preemptor=request.pod_key,
             )
             for request in requests
             if (promise := request.spec.promise)

@@ -164,12 +164,6 @@ def resolve_collisions(loop: Wiring, cycle: Cycle) -> None:
     cycle.decisions = replace(found, stale=cycle.decisions.stale + found.stale)
 
 
-@_step(lambda loop, _: loop.repair.has_work)
-def repair_gangs(loop: Wiring, cycle: Cycle) -> None:
-    """Hold spares for lost members."""
-    cycle.decisions = loop.repair.decide(cycle.now)
-
-
 @_step(lambda loop, cycle: loop.provisioner and cycle.most_pods > 0 and loop.provisioner.tracker.has_suspects)
 def withdraw_duplicates(loop: Wiring, cycle: Cycle) -> None:
     """Delete the NodeClaims that were made for pods which wait for older ones."""

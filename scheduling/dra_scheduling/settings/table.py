@@ -234,7 +234,7 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     replacement_seconds: Annotated[
         float,
         duration(
-            "Hold the places of a running gang, or spares, for its replacements for this long beyond the "
+            "Hold the places of a running gang for its replacements for this long beyond the "
             "back-off of its owner. off or 0: never, and a repair waits like new work.",
             0,
             3_600,

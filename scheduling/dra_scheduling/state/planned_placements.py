@@ -69,12 +69,12 @@ class Plans:
         if before is not None and before.promise is not None:
             for awaited in _awaited(before.promise):
                 remove_member(self._awaiting, awaited, uid)
-            self.count_victims(before.assignment.promise, -1)
+            self._count_victims(before.assignment.promise, -1)
             self.promises -= 1
         if plan is not None and plan.promise is not None:
             for awaited in _awaited(plan.promise):
                 self._awaiting.setdefault(awaited, {})[uid] = plan.promise
-            self.count_victims(plan.assignment.promise, 1)
+            self._count_victims(plan.assignment.promise, 1)
             self.promises += 1
 
     def follow(self, pod: Pod, before: BindRequest | None, request: BindRequest | None) -> None:
@@ -101,7 +101,7 @@ class Plans:
         add_count(self.victims, uid, change)
         self._on_victim(uid)
 
-    def count_victims(self, terms: BindPromise | None, change: int) -> None:
+    def _count_victims(self, terms: BindPromise | None, change: int) -> None:
         """Count more or fewer promises with these terms."""
         for victim in () if terms is None else terms.victims:
             self.count_victim(victim.uid, change)

@@ -1,11 +1,9 @@
-# The rival comes while the spare is free and the replacement does not exist. Its priority is the higher one.
-name: member-on-a-tainted-device-is-replaced-on-the-spare
+name: member-on-a-tainted-device-is-replaced-on-a-sound-one
 nodes: {node-1: [few]}
 drivers: {few: {flags: [--num-devices=4]}}
 settings: {DRA_FAULT_TAINTS: example.com/xid}
 steps:
   - apply:
-      - {apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: patient}, value: 50, preemptionPolicy: Never}
       - {apiVersion: scheduling.run.ai/v2alpha2, kind: PodGroup, metadata: {name: workers}, spec: {minMember: 3}}
       - apiVersion: apps/v1
         kind: StatefulSet
@@ -30,13 +28,9 @@ steps:
           taint: {key: example.com/xid, value: "79", effect: NoSchedule}
   - event: {workers: "DeviceTainted: pod worker-2: device few.example.com/node-1/gpu-2 has taint example.com/xid=79"}
   - event: {worker-2: "FaultyPodEvicted: "}
-  - pods: {rival: {priorityClassName: patient, containers: [{name: main, resources: {limits: {example.com/few: 1}}}]}}
-  - pending: {rival: worker-2}
   - claim: {worker-2-: {status: {allocation: {devices: {results: [{device: gpu-3}]}}}}}
   - pod: {worker-2: {metadata: {deletionTimestamp: null}, status: {phase: Running}}}
   - sees: {worker-2: {main: [gpu-3]}}
   - undisturbed: {worker*2: worker-2}
-  - pod: {rival: {spec: {nodeName: null}}}
   - kubectl: [delete, devicetaintrule, xid]
-  - sees: {rival: {main: [gpu-2]}}
   - kubectl: [delete, statefulset/worker, podgroups.scheduling.run.ai/workers]

@@ -24,7 +24,6 @@ from dra_scheduling.model.crds.bindrequests import BindPromise
 from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.eviction_events import PREEMPTED, read_preemption
-from dra_scheduling.model.pods import Pod
 
 VICTIM, PREEMPTOR = pod("victim"), pod("p")
 FOR_A_JOB = (EvictionCause.PREEMPT, EvictionCause.RECLAIM, EvictionCause.CONSOLIDATE, EvictionCause.OVERRUN)
@@ -33,12 +32,6 @@ FOR_A_JOB = (EvictionCause.PREEMPT, EvictionCause.RECLAIM, EvictionCause.CONSOLI
 async def by_the_binder(api, cause):
     report = EventReport(Recorder(api, "tester", ManualClock()))
     report.evicted(bind_request(PREEMPTOR, "gpu-0"), PREEMPTOR, VICTIM, cause.value)
-
-
-async def for_a_spare(api, cause):
-    not_created = Pod(ObjectMeta(name="p", namespace="default"))
-    report = EventReport(Recorder(api, "tester", ManualClock()))
-    report.evicted(bind_request(pod("dra-spare-1"), "gpu-0"), not_created, VICTIM, cause.value)
 
 
 async def by_the_scheduler(api, cause):
@@ -74,7 +67,7 @@ def api():
 @pytest.mark.parametrize(
     ("evict", "cause"),
     [
-        *((evict, one) for evict in (by_the_binder, for_a_spare) for one in FOR_A_JOB),
+        *((by_the_binder, one) for one in FOR_A_JOB),
         *((by_the_scheduler, one) for one in EvictionCause if one is not EvictionCause.NODE_DRAINED),
         (by_a_drain, EvictionCause.NODE_DRAINED),
         (by_a_forced_drain, EvictionCause.NODE_DRAINED),

@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
-from dra_cases.victim_worlds import VictimWorld, spare_promises
+from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
@@ -18,13 +18,8 @@ MEMBER = {"gpus": 1, "group": "g", "priority": 50, "metadata": {"ownerReferences
 
 def _evictions(decisions: list[Decisions]) -> list[tuple[str, list[str]]]:
     """Return the reason and the pods of each eviction that is for no waiting pod."""
-    found = []
-    for made in decisions:
-        found += [
-            (f"{one.reason} for {one.spare_for}", [pod.name for pod in one.victims]) for one in spare_promises(made)
-        ]
-        found += [(f"{one.cause}: {one.message}", [pod.key.name for pod in one.pods]) for one in made.stale]
-    return found
+    stale = (gang for made in decisions for gang in made.stale)
+    return [(f"{gang.cause}: {gang.message}", [pod.key.name for pod in gang.pods]) for gang in stale]
 
 
 class RestartedWorld(VictimWorld):

@@ -14,7 +14,7 @@ from dra_loop.loop import Loop
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.cycle.status.wait_messages import for_people
-from dra_scheduling.model.crds.bindrequests import BindPromise, BindRequest
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.metadata.claim_releases import ClaimRelease
 from dra_scheduling.model.pods import Pod
@@ -22,11 +22,6 @@ from dra_scheduling.wire import KubernetesObject
 
 MOST_ROUNDS = 12
 QUIET_SECONDS = 10
-
-
-def spare_promises(decisions: Decisions) -> list[BindPromise]:
-    """Return the promises that are for no waiting pod."""
-    return [one.promise for group in decisions.promises for one in group.members if one.promise.spare_for]
 
 
 class VictimWorld(Loop):
@@ -72,8 +67,7 @@ class VictimWorld(Loop):
         found = []
         for decisions in self.due():
             found.append(decisions)
-            of_spares = {victim for promise in spare_promises(decisions) for victim in promise.victims}
-            self.victims += [one.name for one in decisions.victims if one not in of_spares]
+            self.victims += [one.name for one in decisions.victims]
             self.releases += [each for one in decisions.releases for each in one.claims]
             self.says |= {one.pod.metadata.name: one.message for one in decisions.conditions}
             shown = for_people(self.scheduler.cluster, decisions).conditions if self.shows else ()

@@ -32,7 +32,6 @@ from dra_scheduling.cycle.scheduler import UNLIMITED, Scheduler
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.queue_positions import find_positions
 from dra_scheduling.disruption.execution import MarkNodeClaim
-from dra_scheduling.model.crds.holds import REPLACEMENT
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import KubernetesObject, read
@@ -304,7 +303,7 @@ def reservation(stage: Stage) -> str:
 
 
 def repair(stage: Stage) -> str:
-    """Hold a spare for a member of a running gang whose GPUs fail, and place its replacement there."""
+    """Place the replacement of a running gang's member whose GPUs have failed."""
     member = MEMBER | {"gpus": GPUS // 2, "group": stage.job}
     bound = [one for each in stage.submit(_gang(stage, 2, member)) for one in each.assignments]
     for one in bound:
@@ -315,9 +314,8 @@ def repair(stage: Stage) -> str:
     stage.submit({"devicetaints": {stage.job: {"taint": "xid=79:NoExecute", "pool": lost.node}}})
     stage.api.delete(stage.cluster.pod(lost.pod.key))
     stage.settle()
-    spares = {one.node for one in stage.cluster.holds.of_kind(REPLACEMENT)} - {lost.node}
     found = stage.submit({"pods": {f"{stage.job}-new": member}})
-    return f"{sum(one.node in spares for each in found for one in each.assignments)} placed on a spare"
+    return f"{sum(place.node != lost.node for made in found for place in made.assignments)} placed elsewhere"
 
 
 def replaced_server(stage: Stage) -> str:
@@ -394,7 +392,7 @@ ROWS = (
     Row(borrowed_at_once, victims, f"{MEMBERS} victims", "gang-victims-equal-starts"),
     Row(borrowed_for_good, victims_of_nodes, "0 victims", "gang-without-victims"),
     Row(without_eviction, reservation, "2 nodes reserved", "reservation"),
-    Row(half_full, repair, "1 placed on a spare", "repair"),
+    Row(half_full, repair, "1 placed elsewhere", "repair"),
     Row(serving, replaced_server, "1 placed", "serving-gang"),
     Row(shared_gpus, fraction, "1 placed", "fraction"),
     Row(half_full, forecast, "1 start expected", "forecast"),

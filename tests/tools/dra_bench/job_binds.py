@@ -84,7 +84,7 @@ def reclaim_table(results: Sequence[Reclaimed]) -> Table:
 
 
 def measure_repair(say: Say, rows: Sequence[str] = (), size: int = REPAIR_NODES) -> list[Repaired]:
-    """Replace members of a gang on spares, while `size` nodes are full and jobs of a higher priority wait."""
+    """Replace members of a gang on nodes that join, while `size` nodes are full and jobs of a higher priority wait."""
     if not is_chosen(REPAIR_ROW, rows):
         return []
     with ControlPlane() as plane:
@@ -114,11 +114,12 @@ async def _repair(plane: ControlPlane, nodes: int, say: Say) -> tuple[float, ...
             await asyncio.sleep(binds.SETTLE_SECONDS)
             _lose_member(api, _member(number, owner)["metadata"]["name"])
             await asyncio.sleep(binds.SETTLE_SECONDS)
-            # A spare that was free before the loss would have gone to a waiting pod.
-            await load.create(_small_node(nodes + GANG + number))
-            await asyncio.sleep(binds.SETTLE_SECONDS)
-            replacement, started = _member(GANG + number, owner), time.monotonic()
+            replacement = _member(GANG + number, owner)
             await load.create([replacement])
+            await asyncio.sleep(binds.SETTLE_SECONDS)
+            # A node that joined before the replacement would go to a waiting pod.
+            started = time.monotonic()
+            await load.create(_small_node(nodes + GANG + number))
             await bound.until(GANG + devices + number + 1, binds.WITHIN_SECONDS)
             seconds.append(bound.times[replacement["metadata"]["name"].encode()] - started)
     return tuple(seconds)

@@ -2,7 +2,7 @@
 
 A member that fails or is deleted leaves a hold at once, before its claims give up their devices. Whether the gang needs
 it is judged before each decision, so the order in which pods, owners and groups are seen does not matter.
-Where the replacement could not have that place, the gang is `wanting`, and `repair` moves the hold to a spare.
+Where the replacement cannot have that place, no other is held: it looks for one like any pod, but before new work.
 
 The holds of a gang end together, and are not extended while a new node is launched for one member. After a crash before
 the HoldSet was written, no hold can be rebuilt for a pod that is already gone, or for a failed gang without a running
@@ -17,7 +17,6 @@ from msgspec.structs import replace
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.held_places import charge_for
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.disruption.closed_nodes import keeps_place
@@ -26,7 +25,6 @@ from dra_scheduling.gangs.lost_places import (
     found_place,
     has_bad_device,
     is_alive,
-    is_doomed,
     left_place,
 )
 from dra_scheduling.jobs.job import Job, JobKey
@@ -41,9 +39,7 @@ from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE
 from dra_scheduling.model.eviction_causes import BY_EVICTION_API, EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod
-from dra_scheduling.model.shards import NODE_ELSEWHERE
 from dra_scheduling.model.workloads import BatchJob, ScalableObject
-from dra_scheduling.victims.promises import is_leaving
 
 SLACK_SECONDS = 5.0
 """The end of a hold moves by no less, or each member of a large gang would have all HoldSets written again."""
@@ -60,9 +56,7 @@ class ReplacementsState(Value, frozen=True):
     changed: tuple[JobKey, ...] = ()
     evicted: tuple[str, ...] = ()
     is_taking_over: bool = False
-    wanting: tuple[JobKey, ...] = ()
     placeless: tuple[Hold, ...] = ()
-    faulty: tuple[ObjectKey, ...] = ()
     deleted: tuple[tuple[str, float], ...] = ()
 
 
@@ -89,15 +83,10 @@ class HeldReplacements(LoopPart):
         self._is_leading, self._is_taking_over = is_leading, state.is_taking_over
         self._now = 0.0
         cluster.repairs.is_on = seconds > 0
-        self.wanting = set(state.wanting)
-        """The gangs that need a spare."""
         self._placeless: dict[JobKey, dict[str, Hold]] = {}
-        """By gang and member, the holds that are not in the book because nothing is left of their place."""
+        """By gang and member, the holds of which no place is left. They only make the gang's other holds last."""
         for hold in state.placeless:
             self._lose_place(hold)
-        self._faulty = set(state.faulty)
-        """The pods whose faults have changed."""
-        cluster.faults.watchers.append(self._fault_changed)
         cluster.jobs.group_watchers.append(self._touch)
         self._book.end_watchers.append(self._ended)
 
@@ -107,28 +96,33 @@ class HeldReplacements(LoopPart):
             changed=tuple(sorted(self._changed)),
             evicted=tuple(sorted(self._evicted)),
             is_taking_over=self._is_taking_over,
-            faulty=tuple(sorted(self._faulty)),
             deleted=tuple(self._deleted.items()),
-            wanting=tuple(sorted(self.wanting)),
             placeless=tuple(sorted(self._all_placeless(), key=lambda one: one.key)),
         )
         return {"replacements": state}
 
     def advance(self, now: float) -> None:
-        """Take note of the time."""
+        """Take note of the time. The book ends its own holds, and a review ends those without a place."""
         self._now = now
+        if self._placeless:
+            self._changed.update(key for key, end in self._placeless_ends() if end <= now)
         while self._deleted and self._deleted[oldest := next(iter(self._deleted))] + COLLECTION_SECONDS < now:
             del self._deleted[oldest]
 
     def next_time(self) -> float | None:
-        """Return now if a gang with holds has changed."""
-        return 0.0 if self._changed or self._faulty else None
+        """Return now if a gang with holds has changed, or else when holds without a place end."""
+        if self._changed:
+            return 0.0
+        return min(end for _, end in self._placeless_ends()) if self._placeless else None
+
+    def _placeless_ends(self) -> Iterator[tuple[JobKey, float]]:
+        """Yield the end of one hold for each gang, since its holds end together."""
+        return ((key, next(iter(holds.values())).until or 0.0) for key, holds in self._placeless.items())
 
     def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
         """Review all gangs when this replica begins to lead."""
         self._is_leading = self._is_taking_over = is_leading
         self._placeless.clear()
-        self.wanting.clear()
 
     @hears(Pod, ResourceClaim, ScalableObject, BatchJob, KueueWorkload, foreign=False)
     def before_change(self, change: ObservedChange) -> ClusterEvent | None:
@@ -177,38 +171,10 @@ class HeldReplacements(LoopPart):
         return is_watched and not is_known and group is not None and not group.metadata.owner_references
 
     @hears(Pod, Node, wakes=True, foreign=False)
-    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
-        """Give up the members on a node that is gone, and look at the held devices again."""
-        if change.is_removed and isinstance(change.value, Node):
-            self._give_up(self._cluster.placements.pods_on(change.value.name))
-        elif type(change.before) is Pod and NODE_ELSEWHERE in change.before.metadata.annotations:
-            # A shard learns only after a node has left its watch that it was deleted.
-            self._give_up(filter(None, (self._cluster.pod(change.before.key),)))
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Look at the held devices again."""
         if wake and wake & _CHANGES_NODES and self._book.count_of(REPLACEMENT):
             self._changed.update(JobKey(*one.beneficiary) for one in self._book.of_kind(REPLACEMENT))
-
-    def _give_up(self, pods: Iterable[Pod]) -> None:
-        """Treat those of these pods as lost that still run, but not for long."""
-        for pod in pods if self._is_leading else ():
-            if pod.spec.node_name and is_alive(pod) and self._is_given_up(pod):
-                self._lost(pod, is_victim=False, still_runs=True)
-
-    def stays(self, uid: str) -> None:
-        """Take note that a victim was not evicted after all."""
-        self._changed.update(JobKey(*one.beneficiary) for one in self._book.of_kind(REPLACEMENT) if uid in one.awaited)
-
-    def reviewed(self, key: JobKey) -> list[Hold]:
-        """Return the holds that the gang needs as the cluster is now, with or without a place."""
-        self._review(key)
-        return self._holds_of(key)
-
-    def move(self, key: JobKey, spares: Sequence[Hold]) -> None:
-        """Let the gang's lost members have these places in place of those that they had."""
-        for hold in spares:
-            self._forget_placeless(hold)
-        self._book.put(*spares)
-        self._book.wake()
-        self.wanting.discard(key)
 
     @property
     def needs_review(self) -> bool:
@@ -222,15 +188,6 @@ class HeldReplacements(LoopPart):
             self._take_over()
         while self._changed:
             self._review(self._changed.pop())
-
-    def update(self, now: float) -> None:  # noqa: ARG002  part of the protocol
-        """Give up the members that are about to be evicted for a fault."""
-        if self._faulty:
-            pods, self._faulty = list(filter(None, map(self._cluster.pod, sorted(self._faulty)))), set()
-            self._give_up(pods)
-            for job in filter(None, map(self._cluster.jobs.group_of, pods)):
-                self._touch(job.key)
-            self.begin()
 
     def settled(self, decisions: Decisions, now: float) -> Decisions:  # noqa: ARG002  part of the protocol
         """Let the holds of a stale gang go with it."""
@@ -257,21 +214,17 @@ class HeldReplacements(LoopPart):
                 wake = ClusterEvent.DEVICES
         return wake
 
-    def _lost(self, pod: Pod, *, is_victim: bool, still_runs: bool = False) -> None:
+    def _lost(self, pod: Pod, *, is_victim: bool) -> None:
         job = self._cluster.jobs.group_of(pod)
         if job is None:
             return
         if self._cluster.placements.is_victim(pod.metadata.uid):
             self._evicting(job)
-        elif (hold := self._hold_for(job, pod)) is not None:
-            if hold.charge is None and not still_runs:
-                self._hold(replace(hold, charge=charge_for(self._cluster, pod)))
         elif not is_victim and self._is_held_for(job, pod):
-            hold, ends_replica = left_place(self._cluster, job, pod), not still_runs and self._is_last_safe(job, pod)
+            hold, ends_replica = left_place(self._cluster, job, pod), self._is_last_safe(job, pod)
             if hold.id in self._colliding:
                 self._lose_place(hold)
-            # Until it terminates, the member pays itself.
-            self._hold(replace(hold, charge=None) if still_runs else hold)
+            self._hold(hold)
             if ends_replica:
                 self._keep_safe(job.key)
 
@@ -315,7 +268,7 @@ class HeldReplacements(LoopPart):
         self._changed.add(JobKey(*hold.beneficiary))
 
     def _put(self, hold: Hold) -> None:
-        if hold.id not in self._placeless.get(JobKey(*hold.beneficiary), ()) and self._has_place(hold):
+        if hold.id not in self._placeless.get(JobKey(*hold.beneficiary), ()) and keeps_place(self._cluster, hold):
             self._book.put(hold)
             return
         if self._book.get(hold.key) is not None:
@@ -323,22 +276,17 @@ class HeldReplacements(LoopPart):
         if self._is_leading:
             self._lose_place(hold)
 
-    def _has_place(self, hold: Hold) -> bool:
-        cluster = self._cluster
-        stay = (uid for uid in hold.awaited if cluster.placements.takes_room(uid) and not is_leaving(cluster, uid))
-        return keeps_place(cluster, hold) and not any(stay)
-
     def _ended(self, hold: Hold) -> None:
         if hold.kind != REPLACEMENT or not self._is_leading:
             return
         key = JobKey(*hold.beneficiary)
         if hold.pod is not None and not keeps_place(self._cluster, hold):
             self._lose_place(hold)
-        if key in self.wanting or key in self._placeless:
+        if key in self._placeless:
             self._changed.add(key)
 
     def _lose_place(self, hold: Hold) -> None:
-        self._placeless.setdefault(JobKey(*hold.beneficiary), {})[hold.id] = replace(hold, allocations={}, awaited=())
+        self._placeless.setdefault(JobKey(*hold.beneficiary), {})[hold.id] = replace(hold, allocations={})
 
     def _forget_placeless(self, hold: Hold) -> bool:
         key = JobKey(*hold.beneficiary)
@@ -354,15 +302,11 @@ class HeldReplacements(LoopPart):
     def _end(self, holds: Iterable[Hold]) -> None:
         self._book.end(*(one for one in list(holds) if not self._forget_placeless(one)))
 
-    def _is_given_up(self, pod: Pod) -> bool:
-        return pod.key in self._cluster.faults.evicting or is_doomed(self._cluster, pod)
-
     def _take_over(self) -> None:
         """Hold the places of members that were lost while nobody was leading, or just before a crash."""
         cluster, jobs, plans = self._cluster, self._cluster.jobs, self._cluster.placements.plans
         self._changed.update(JobKey(*one.beneficiary) for one in self._book if one.beneficiary.kind != CONTROLLER)
         for job in sorted((one for one in jobs if one.is_gang), key=lambda one: one.rank):
-            self._give_up(pod for pod, _ in jobs.places(job))
             if job.root.is_satisfied(jobs.counts(job)) or jobs.tally(job).victims:
                 continue
             lost = (pod for pod in jobs.members(job) if pod.spec.node_name and not is_alive(pod))
@@ -374,7 +318,7 @@ class HeldReplacements(LoopPart):
             for pod in (one for one in held if not (one.is_finished or plans.awaiting(one.metadata.uid))):
                 hold = left_place(cluster, job, pod)
                 # Nobody is evicted to make room on a bad device or a closed node.
-                if not was_evicted(pod) or (runs and (has_bad_device(cluster, hold) or not self._has_place(hold))):
+                if not was_evicted(pod) or (runs and (has_bad_device(cluster, hold) or not keeps_place(cluster, hold))):
                     self._hold(hold)
             if jobs.placed(job):
                 self._find_places(job, [pod for pod in held if pod.is_finished and not was_evicted(pod)])
@@ -395,7 +339,6 @@ class HeldReplacements(LoopPart):
 
     def _review(self, key: JobKey) -> None:
         job, holds = self._cluster.jobs.get(key), self._holds_of(key)
-        self.wanting.discard(key)
         if job is None:
             self._end((*holds, *(one for one in self._book.held_for(key) if one.kind == MOVE)))
             return
@@ -405,15 +348,13 @@ class HeldReplacements(LoopPart):
         until = max(map(self._end_of, needed.values()), default=0.0)
         for hold in needed.values():
             self._put(replace(hold, until=until) if abs((hold.until or 0.0) - until) >= SLACK_SECONDS else hold)
-        if key in self._placeless or any(has_bad_device(self._cluster, one) for one in needed.values()):
-            self.wanting.add(key)
 
     def _needed(self, job: Job, holds: Sequence[Hold]) -> Iterator[Hold]:
         """Yield the holds without which the gang could not have its minimum again, the latest losses first."""
         jobs = self._cluster.jobs
         root, tally = jobs.whole(job).root, jobs.tally(job)
         if (wanted := jobs.wanted_minimum(job)) is not None:
-            # A replica keeps a place that is still good. It needs no spare, since no other waits for it.
+            # A replica keeps its place only while that is good, since no other replica waits for it.
             vital = {leaf.name for one in root.children if one.minimum for leaf in one.leaves()}
             good = {one.key for one in holds if self._book.get(one.key) and not has_bad_device(self._cluster, one)}
             root, holds = wanted, [one for one in holds if one.subgroup in vital or one.key in good]
@@ -440,12 +381,10 @@ class HeldReplacements(LoopPart):
         yield from renamed[: root.lacking(counts)]
 
     def _is_over(self, hold: Hold, former: Pod | None) -> bool:
-        """Whether the hold's time is up, no replacement of ours can come, or a given-up member runs on after all."""
+        """Whether the hold's time is up, or no replacement of ours can come."""
         if hold.pod and (owner := hold.pod.metadata.controller) and owner.uid in self._deleted:
             return True
         if (lost := former or hold.pod) is not None and self._cluster.opt_in.is_handed_back(lost):
-            return True
-        if hold.charge is None and former is not None and is_alive(former) and not self._is_given_up(former):
             return True
         return hold.until is not None and hold.until <= self._now
 
@@ -467,9 +406,6 @@ class HeldReplacements(LoopPart):
 
     def _end_of(self, hold: Hold) -> float:
         free, pod = hold.since, hold.pod
-        if hold.charge is None and hold.until is not None:
-            # A member that never begins to terminate must not keep a spare for ever.
-            return hold.until
         if free is None:
             former = former_of(self._cluster, hold)
             # A pod that outlasts its grace period must not keep the other places for ever.
@@ -485,10 +421,6 @@ class HeldReplacements(LoopPart):
     def _holds_of(self, key: JobKey) -> list[Hold]:
         held = (one for one in self._book.held_for(key) if one.kind == REPLACEMENT)
         return sorted((*held, *self._placeless.get(key, {}).values()), key=lambda one: one.key)
-
-    def _fault_changed(self, pod: ObjectKey) -> None:
-        if self._is_leading:
-            self._faulty.add(pod)
 
     def _touch(self, key: JobKey) -> None:
         if self._book.has_for(key) or key in self._placeless:

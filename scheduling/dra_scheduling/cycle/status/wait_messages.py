@@ -117,9 +117,7 @@ def for_people(cluster: Cluster, decisions: Decisions, other_shard: OtherShardOf
 
 def _with_queue(cluster: Cluster, promised: Assignment) -> Assignment:
     """Return a promise with the job's queue, which is all that the binder may tell victims of another namespace."""
-    member = promised.promise.spare_for if promised.promise else ""
-    pod = cluster.pod(ObjectKey(promised.pod.key.namespace, member)) if member else promised.pod
-    return replace(promised, queue=cluster.jobs.queue_to_keep(pod)) if pod else promised
+    return replace(promised, queue=cluster.jobs.queue_to_keep(promised.pod))
 
 
 def message_maker(

@@ -114,9 +114,9 @@ class BindPromise(Value, frozen=True, kw_only=True):
     destinations: tuple[str, ...] = ()
     expires: str = ""
     spare_for: str = ""
-    """The name of the gang member that gets a spare. The request then names no pod that exists, and holds no place."""
+    """Only read: releases before 0.36.0 evicted for the coming replacement of this member. Such a request is void."""
     firm: bool | None = None
-    """Whether the pod keeps the room even if it has evicted nobody. None for a spare, and before release 0.30.0."""
+    """Whether the pod keeps the room even if it has evicted nobody. None before release 0.30.0."""
     missing_nodes: tuple[str, ...] = ()
     """Is given if a victim goes because they are missing."""
 
@@ -214,12 +214,6 @@ class BindRequest(Value, frozen=True):
         """The UID of the pod that was decided about: from the spec, else of the owner (KAI's way), else empty."""
         owners = (owner.uid for owner in self.metadata.owner_references if owner.kind == "Pod")
         return self.spec.pod_uid or next(owners, "")
-
-    @property
-    def spare_for(self) -> ObjectKey | None:
-        """The gang member, if the request only evicts for its spare."""
-        name = self.spec.promise.spare_for if self.spec.promise else ""
-        return ObjectKey(self.metadata.namespace, name) if name else None
 
     @property
     def phase(self) -> str:

@@ -219,8 +219,8 @@ def test_a_job_loses_no_more_pods_than_it_has_retries(limit, restart):
 
 
 @pytest.mark.parametrize("asks", [GPU | {"by": "name"}, PLUGIN | {"gpus": 0}])
-def test_a_member_gives_way_alone_and_a_spare_is_held_for_its_replacement(asks):
-    world = World(nodes=dict.fromkeys(("m", "n", "spare"), NODE | GPU), groups={"g": {"min": 2}})
+def test_a_member_gives_way_alone_and_its_place_is_not_held(asks):
+    world = World(nodes=dict.fromkeys(("m", "n"), NODE | GPU), groups={"g": {"min": 2}})
     world.put(
         *pod("first", MEMBER, asks, {"runs": "m"}), *pod("ours", MEMBER, FRESH, asks), *pod("theirs", THEIRS, asks)
     )
@@ -228,4 +228,4 @@ def test_a_member_gives_way_alone_and_a_spare_is_held_for_its_replacement(asks):
     assert world.step(1) == ["ours"]
     world.terminates("ours")
     assert world.step(5) == []
-    assert [one.node for one in world.cluster.holds] == ["spare"]
+    assert list(world.cluster.holds) == []

@@ -5,7 +5,6 @@ from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
 from dra_builders.storage_manifests import volume_attachment
-from dra_builders.worlds import claim_template
 from dra_cases.call_counts import calls_of
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
@@ -164,39 +163,23 @@ def test_a_replacement_evicts_nobody_for_the_attachment_of_the_lost_member(resta
 
 
 @restarts
-def test_a_spare_costs_one_victim(restart):
+def test_a_replacement_costs_one_victim(restart):
     pods = LOW | {"m0": ON_CPU | {"runs": "a"}, "m1": ON_CPU | {"runs": "b"}}
     world = world_of(pods, {"a": 3, "b": 1}, restart, groups={"g": {"min": 2}})
     world.put(*objects({"nodes": {"b": {"taints": ["broken=yes:NoSchedule"]}}}))
     world.terminates("m1")
+    world.ends("m1")
+    world.adds("new", gpus=0, volumes=["m1"])
     evicted = world.step(2)
     world.terminates("k")
     world.run()
     world.drop(Pod, "k")
-    evicted += world.step(10)
-    world.ends("m1")
-    world.adds("new", gpus=0, volumes=["m1"])
-    evicted += world.step(10)
+    evicted += world.step(20)
 
     world.drop(VolumeAttachment, "k")
     evicted += world.step(10)
 
-    assert (evicted, world.victims, world.placed) == (["k"], [], {"new": "a"})
-
-
-def test_a_spare_device_on_the_lost_members_node_costs_no_victim():
-    pods = {"m0": ON_CPU | {"runs": "a"}, "m1": MEMBER | {"runs": "a"}, "k": LOW["k"]}
-    world = world_of(pods, {"a": 3}, nodes={"a": {"gpus": 2}}, groups={"g": {"min": 2}})
-    world.put(
-        read(claim_template("t", [{"name": "r", "class": "a"}]) | {"metadata": {"name": "t", "namespace": "default"}})
-    )
-    (claim,) = world.api.claims_of(world.pod("m1"))
-    fault = {"taint": "xid=79:NoSchedule", "device": claim.status.allocation.devices.results[0].device}
-    world.put(*objects({"devicetaints": {"xid": fault}}))
-
-    ends_before_its_attachment(world, "m1")
-
-    assert world.step(20) == []
+    assert (evicted, world.victims, world.placed) == ([], ["k"], {"new": "a"})
 
 
 @restarts
@@ -208,10 +191,12 @@ def test_a_gang_does_not_move_if_an_attachment_in_its_rack_is_about_to_be_free(r
     world = world_of(pods, {"a": 2, "b": 2, "c": 1}, restart, nodes=nodes, **in_one_rack)
     world.drop(Pod, "k")
 
-    world.terminates("m1")
-
+    world.ends("m1")
+    world.adds("new", gpus=0, volumes=["m1"])
     assert world.step(20) == []
-    assert [one.node for one in world.cluster.holds] == ["a"]
+    world.drop(VolumeAttachment, "k")
+
+    assert (world.step(20), world.victims, world.placed) == ([], [], {"new": "a"})
 
 
 def sharing_one_volume(count):

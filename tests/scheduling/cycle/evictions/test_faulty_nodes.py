@@ -181,15 +181,15 @@ def gang(restart="never", fleet="2:a 2:a 2:a"):
 
 @restarts
 @marks
-def test_a_gang_is_repaired_on_the_spare_node_before_a_rival_gets_it(mark, restart):
+def test_a_gang_is_repaired_on_the_free_node_before_a_rival_that_comes_with_the_replacement(mark, restart):
     world = gang(restart)
     mark(world, "n1")
 
     assert world.step(100) == ["m1"]
-    world.put(*objects({"pods": {"rival": {"gpus": 2, "priority": 50}}}))
     world.terminates("m1")
     world.step(5)
     world.ends("m1")
+    world.put(*objects({"pods": {"rival": {"gpus": 2, "priority": 50}}}))
     world.adds("new", gpus=2)
     world.step(5)
     assert world.placed == {"new": "n2"}

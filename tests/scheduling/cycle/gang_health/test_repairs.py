@@ -1,4 +1,4 @@
-"""A gang of two needs one rack. One member loses its GPU, and the rack's third GPU is the spare."""
+"""A gang of two needs one rack. One member loses its GPU, and its replacement needs the rack's third one."""
 
 import pytest
 from msgspec.structs import replace
@@ -10,25 +10,21 @@ from dra_cases.gpu_clusters import gpu_resource, objects, objects_of
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.events import BindRequestWrite, WriteResult
+from dra_scheduling.cycle.recording.migrations import migrated_state
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.model.crds.bindrequests import FAILED
 from dra_scheduling.model.crds.podgroups import PodGroup
-from dra_scheduling.model.device_taint_rules import DeviceTaintRule
-from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import Node, NodeCondition, Pod
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
-from dra_scheduling.wire import read
+from dra_scheduling.wire import read, write_value
 
 pytestmark = pytest.mark.slow
 
 SETTINGS = SchedulerSettings(gpu=gpu_resource())
 TEMPLATE = read(merged(claim_template("t", [{"name": "r", "class": "a"}]), {"metadata": {"namespace": "default"}}))
 XID = "gpu.nvidia.com/xid"
-ON_SPARE = {"gpus": 1, "runs": "n2", "grace": 30, "priority": 10, "queue": "own"}
-OF_OTHERS = ON_SPARE | {"queue": "other"}
+ON_THIRD = {"gpus": 1, "runs": "n2", "grace": 30, "priority": 10, "queue": "own"}
+OF_OTHERS = ON_THIRD | {"queue": "other"}
 RIVAL = {"gpus": 1, "priority": 90, "queue": "other"}
 
 
@@ -55,39 +51,36 @@ YOUNG = {"quota": 2, "spec": {"preemptMinRuntime": "1h"}}
 VERY_YOUNG = {"quota": 2, "spec": {"preemptMinRuntime": "2h"}}
 # The evictions with their seconds after the fault, and where and when the replacement is bound.
 THE_THIRD_GPU = {
-    "lower job": (world({"x": ON_SPARE}), {"x": ("Preempt", 0)}, ("n2", 30)),
-    "lower job, slow to end": (world({"x": ON_SPARE | {"grace": 300}}), {"x": ("Preempt", 0)}, ("n2", 300)),
-    "above its quota": (world({"x": OF_OTHERS}, other=0), {"x": ("Reclaim", 0)}, ("n2", 30)),
-    "can move": (world({"x": OF_OTHERS | {"moves": True}}, "1:a 1:a 1:a 1:b"), {"x": ("Consolidate", 0)}, ("n2", 30)),
+    "lower job": (world({"x": ON_THIRD}), {"x": ("Preempt", 30)}, ("n2", 60)),
+    "lower job, slow to end": (world({"x": ON_THIRD | {"grace": 300}}), {"x": ("Preempt", 30)}, ("n2", 330)),
+    "above its quota": (world({"x": OF_OTHERS}, other=0), {"x": ("Reclaim", 30)}, ("n2", 60)),
+    "can move": (world({"x": OF_OTHERS | {"moves": True}}, "1:a 1:a 1:a 1:b"), {"x": ("Consolidate", 30)}, ("n2", 60)),
     "cannot move": (world({"x": OF_OTHERS}), {"m0": ("Stale", 90)}, None),
-    "within its min-runtime": (world({"x": ON_SPARE}, own=YOUNG), {}, None),
+    "within its min-runtime": (world({"x": ON_THIRD}, own=YOUNG), {}, None),
     "within a min-runtime that is too long to await": (
-        world({"x": ON_SPARE}, own=VERY_YOUNG),
+        world({"x": ON_THIRD}, own=VERY_YOUNG),
         {"m0": ("Stale", 90)},
         None,
     ),
     "protected by a budget": (
-        world({"x": ON_SPARE | {"budget": "b"}}) | {"budgets": {"b": 0}},
+        world({"x": ON_THIRD | {"budget": "b"}}) | {"budgets": {"b": 0}},
         {"m0": ("Stale", 90)},
         None,
     ),
-    "free, and a rival waits": (world({"rival": RIVAL}), {}, ("n2", 30)),
-    "free, and the queue is at its limit": (
-        world({"rival": RIVAL}, own={"quota": 2, "limit": 2}),
-        {},
-        ("n2", 30),
-    ),
+    "free": (world(), {}, ("n2", 30)),
+    "free, and a rival within its quota takes it": (world({"rival": RIVAL}), {"m0": ("Stale", 90)}, None),
+    "free, and the queue is at its limit": (world(own={"quota": 2, "limit": 2}), {}, ("n2", 30)),
     "taken, and the queue is at its limit": (
         world({"x": OF_OTHERS}, own={"quota": 2, "limit": 2}, other=0),
-        {"x": ("Reclaim", 0)},
-        ("n2", 30),
+        {"x": ("Reclaim", 30)},
+        ("n2", 60),
     ),
 }
 
 
 @pytest.mark.parametrize("by", ["slice", "rule"])
 @pytest.mark.parametrize("case", THE_THIRD_GPU)
-def test_the_grace_periods_of_member_and_victim_run_side_by_side(case, by):
+def test_the_replacement_gets_the_third_gpu_by_the_rights_of_its_gang(case, by):
     said, evictions, replacement = THE_THIRD_GPU[case]
     values = [*objects_of(said), TEMPLATE]
     fault = rule("NoExecute") if by == "rule" else in_slice(values, "NoExecute")
@@ -185,162 +178,59 @@ def restart(request):
 
 
 @pytest.mark.parametrize("loss", LOSSES)
-def test_a_spare_in_the_rack_is_held_from_the_loss_on(loss, restart):
+def test_the_replacement_gets_a_free_place_in_the_rack_before_a_rival_that_comes_with_it(loss, restart):
     rack = Rack(world(fleet="1:a 1:a 1:a 1:b"), restart)
     LOSSES[loss](rack)
-    rack.arrives("rival", RIVAL | {"count": 2})
     assert rack.step(20) == []
-    assert (rack.held, list(rack.placed.values())) == (["n2"], ["n3"])
-    assert any("room on node n2 is held for the replacement of pod default/m1" in one for one in rack.says.values())
     rack.is_replaced()
+    rack.arrives("rival", RIVAL | {"count": 2})
     assert rack.step() == []
     assert (rack.placed["new"], rack.held) == ("n2", [])
 
 
 @pytest.mark.parametrize("loss", LOSSES)
-def test_victims_go_before_the_replacement_exists_and_do_not_get_their_place_back(loss, restart):
-    rack = Rack(world({"x": ON_SPARE}), restart)
+def test_nobody_is_evicted_and_no_other_place_is_held_until_the_replacement_exists(loss, restart):
+    rack = Rack(world({"x": ON_THIRD}), restart)
     LOSSES[loss](rack)
-    assert rack.step(2) == ["x"]
-    assert rack.reasons[0] == "Preempt for m1"
-    rack.terminates("x")
-    rack.arrives("rival", RIVAL)
-    assert rack.step(15) == []
-    rack.ends("x")
-    assert rack.step(5) == []
+    assert (rack.step(20), rack.victims, rack.requests) == ([], [], {})
+    assert set(rack.held) <= {"n1"}
     rack.is_replaced()
     rack.step()
-    assert (rack.placed, rack.held, rack.victims) == ({"new": "n2"}, [], [])
+    assert rack.victims == ["x"]
+    rack.arrives("rival", RIVAL)
+    rack.ends("x")
+    rack.step(5)
+    assert (rack.placed, rack.held) == ({"new": "n2"}, [])
 
 
-def test_nobody_is_evicted_while_the_spare_is_held_for_an_abandoned_bind():
-    said = world({"x": ON_SPARE, "gone": RIVAL}, "1:a 1:a 1:a 1:a", other=2)
+def test_nobody_is_evicted_while_the_third_gpu_is_held_for_an_abandoned_bind():
+    said = world({"x": ON_THIRD, "gone": RIVAL}, "1:a 1:a 1:a 1:a", other=2)
     rack = Rack(said, settings=replace(SETTINGS, cooldown_seconds=30))
     rack.drop(Pod, "gone")
     fails(rack)
-    assert rack.step(20) == []
-    assert rack.step(15) == []
-    assert rack.held == ["n3"]
-
-
-@pytest.mark.parametrize("is_eviction_seen", [True, False])
-def test_a_replacement_that_comes_early_waits_for_the_same_victim(is_eviction_seen, restart):
-    rack = Rack(world({"x": ON_SPARE, "y": ON_SPARE | {"runs": "n3"}}, "1:a 1:a 1:a 1:a"), restart)
-    fails(rack)
-    (victim,) = set(rack.step())
-    if is_eviction_seen:
-        rack.terminates(victim)
     rack.is_replaced()
-    assert (set(rack.step(1)) | set(rack.victims)) <= {victim}
-    assert rack.requests["new"].spec.selected_node == rack.pod(victim).spec.node_name
+    assert rack.step(35) == []
+    assert (rack.placed["new"], rack.victims) == ("n3", [])
 
 
-@pytest.mark.parametrize("loss", LOSSES)
-def test_a_spare_that_becomes_free_later_goes_to_the_repair(loss, restart):
-    rack = Rack(world({"x": OF_OTHERS, "rival": RIVAL | {"priority": 10}}), restart)
-    LOSSES[loss](rack)
-    rack.step(12)
-    rack.ends("x")
-    rack.step()
-    assert (rack.placed, rack.held) == ({}, ["n2"])
+def test_a_member_that_has_no_place_left_keeps_the_others_places_held_while_it_ends():
+    rack = Rack(world(member={"grace": 300}))
+    is_drained(rack)
+    rack.ends("m0")
+    rack.step(200)
+    assert rack.held == ["n0"]
 
 
-def test_a_spare_that_turns_faulty_is_exchanged(restart):
-    rack = Rack(world(fleet="1:a 1:a 1:a 1:a"), restart)
-    fails(rack)
-    rack.step(2)
-    (first,) = rack.held
-    rack.put(rule("NoSchedule", first))
-    rack.step(1)
-    assert {first, *rack.held} == {"n2", "n3"}
-
-
-def test_members_that_are_lost_together_get_their_spares_together(restart):
-    said = world({"m2": MEMBER | {"queue": "own", "runs": "n1"}}, "1:a 2:a 1:a 1:a", own=3)
-    rack = Rack(merged(said, {"groups": {"g": {"min": 3}}}), restart)
-    rack.drop(Node, "n1")
-    rack.arrives("rival", RIVAL)
-    rack.step(5)
-    assert (sorted(rack.held), rack.placed) == (["n2", "n3"], {})
-
-
-def test_a_member_keeps_its_healthy_devices_if_its_node_has_a_spare():
+def test_a_member_keeps_its_healthy_devices_if_its_node_has_another():
     rack = Rack(world(fleet="2:a 3:a", member={"gpus": 2, "by": "name"}, own=4))
     rack.put(*objects({"devicetaints": {"xid": {"taint": f"{XID}:NoExecute", "pool": "n1", "device": "g0"}}}))
-    rack.arrives("rival", RIVAL)
+    rack.arrives("rival", RIVAL | {"gpus": 2, "by": "name"})
     rack.step(1)
     rack.ends("m1")
     rack.step(5)
     rack.adds("new", queue="own", gpus=2, by="name")
     rack.step()
     assert rack.placed == {"new": "n1"}
-
-
-def test_nobody_is_evicted_from_a_node_that_the_volume_does_not_reach(restart):
-    storage = {"pvs": {"v": {"claim": "data", "at": {"kubernetes.io/hostname": ["n1"]}}}, "pvcs": {"data": {"pv": "v"}}}
-    rack = Rack(world({"x": ON_SPARE}, member={"volumes": ["data"]}) | storage, restart)
-    fails(rack)
-    rack.step()
-    rack.ends("m1")
-    assert rack.step(20) == []
-
-
-@pytest.mark.parametrize("end", ["fails", "expires", WriteResult.REFUSED, WriteResult.LOST])
-def test_another_victim_is_chosen_only_once_the_promise_for_the_first_can_evict_no_more(end, restart):
-    rack = Rack(world({"x": ON_SPARE, "y": ON_SPARE | {"runs": "n3"}}, "1:a 1:a 1:a 1:a", {"grace": 300}), restart)
-    is_deleted(rack)
-    first, start = rack.step(2), rack.now
-    (request,) = rack.requests.values()
-    if end == "fails":
-        rack.api.set_phase(request, FAILED)
-    elif end != "expires":
-        rack.scheduler.observe(BindRequestWrite(request.key, request.pod_uid, end), rack.now)
-    rack.run()
-    rack.run(6 if end in {"fails", WriteResult.REFUSED} else 0)
-    if end in {"expires", WriteResult.LOST}:
-        assert rack.step(58) == []
-        assert list(rack.requests) == [request.key.name]
-        rack.step(start + 66 - rack.now)
-    (second,) = rack.requests.values()
-    assert sorted([*first, *(one.name for one in second.spec.promise.victims)]) == ["x", "y"]
-    assert len(rack.held) == 1
-
-
-@pytest.mark.parametrize("is_evicted", [True, False])
-def test_the_promise_for_a_spare_is_withdrawn_once_its_victim_is_evicted_or_its_gang_is_gone(is_evicted, restart):
-    rack = Rack(world({"x": ON_SPARE}), restart)
-    fails(rack)
-    assert rack.step() + rack.step(5) == ["x"]
-    assert len(rack.requests) == 1
-    if is_evicted:
-        rack.terminates("x")
-    else:
-        rack.drop(PodGroup, "g")
-    assert rack.step() == []
-    assert (rack.requests, rack.cluster.placements.plans.victims) == ({}, {})
-
-
-def test_a_promise_whose_hold_was_lost_in_a_crash_gets_no_second_victim():
-    rack = Rack(world({"x": ON_SPARE, "y": ON_SPARE | {"runs": "n3"}}, "1:a 1:a 1:a 1:a"))
-    fails(rack)
-    rack.step()
-    before = rack.requests, rack.held
-    rack.restart(list(rack.objects))
-    assert rack.step(5) == []
-    assert (rack.requests, rack.held) == before
-
-
-def test_a_victim_gang_goes_whole_and_leaves_no_holds():
-    low = MEMBER | ON_SPARE | {"group": "low"}
-    said = world({"x": low, "y": low | {"runs": "n3"}}, "1:a 1:a 1:a 1:b")
-    rack = Rack(merged(said, {"groups": {"low": {"min": 2, "queue": "own"}}}))
-    fails(rack)
-    assert rack.step() == ["x", "y"]
-    rack.terminates("x", "y")
-    rack.step(15)
-    rack.ends("x", "y")
-    rack.step()
-    assert rack.held == ["n2"]
 
 
 def never_returns(rack):
@@ -356,9 +246,9 @@ def is_scaled_down(rack):
 
 
 @pytest.mark.parametrize("happens", [never_returns, loses_its_group, is_scaled_down])
-@pytest.mark.parametrize("is_spare_free", [True, False])
-def test_nothing_is_left_of_a_repair_that_is_not_needed(happens, is_spare_free):
-    rack = Rack(world({} if is_spare_free else {"x": OF_OTHERS}), settings=replace(SETTINGS, staleness_seconds=-1))
+@pytest.mark.parametrize("is_third_free", [True, False])
+def test_nothing_is_left_of_a_repair_that_is_not_needed(happens, is_third_free):
+    rack = Rack(world({} if is_third_free else {"x": OF_OTHERS}), settings=replace(SETTINGS, staleness_seconds=-1))
     rack.drop(Node, "n1")
     rack.step()
     rack.ends("m1")
@@ -366,76 +256,11 @@ def test_nothing_is_left_of_a_repair_that_is_not_needed(happens, is_spare_free):
     happens(rack)
     rack.step(6)
     state = rack.scheduler.state
-    assert (state.holds, state.replacements.placeless, state.replacements.wanting, state.spares.due) == ((),) * 4
+    assert (state.holds, state.replacements.placeless) == ((), ())
     assert rack.scheduler.next_time() is None
 
 
-def test_the_spare_is_free_again_if_the_taint_goes_before_the_member(restart):
-    rack = Rack(world(), restart)
-    rack.put(rule("NoExecute"))
-    rack.arrives("rival", RIVAL)
-    rack.step(2)
-    rack.drop(DeviceTaintRule, "xid-n1")
-    rack.step()
-    assert (rack.placed, rack.held) == ({"rival": "n2"}, [])
-
-
-def taints_only(rack):
-    rack.put(rule("NoSchedule"))
-
-
-def deletes_the_workload(rack):
-    is_deleted(rack)
-    rack.run(0.5)
-    rack.terminates("m0")
-
-
-@pytest.mark.parametrize(
-    ("happens", "member", "settings"),
-    [
-        (taints_only, {}, SETTINGS),
-        (deletes_the_workload, {}, SETTINGS),
-        (lambda rack: rack.terminates("m1"), {}, SETTINGS),
-        (fails, {"metadata": {}}, SETTINGS),
-        (fails, {"spec": {"preemptionPolicy": "Never"}}, SETTINGS),
-        (fails, {}, replace(SETTINGS, eviction=EvictionSettings(mode=EvictionMode.REPORT))),
-        (fails, {}, replace(SETTINGS, replacement_seconds=0)),
-    ],
-    ids=["it runs on", "all are deleted", "its place is good", "no owner", "never preempts", "report", "turned off"],
-)
-def test_in_doubt_nobody_is_evicted(happens, member, settings):
-    rack = Rack(world({"x": ON_SPARE}, member=member), settings=settings)
-    happens(rack)
-    assert rack.step(25) == []
-
-
-def is_on_a_dead_node(rack):
-    node = rack.find(Node, "n1")
-    rack.put(replace(node, status=replace(node.status, conditions=(NodeCondition("Ready", "Unknown"),))))
-    is_drained(rack)
-
-
-def outlasts_its_grace_period(rack):
-    rack.terminates("m1")
-    rack.step(31)
-    rack.put(rule("NoSchedule"))
-
-
-@pytest.mark.parametrize("happens", [is_on_a_dead_node, outlasts_its_grace_period])
-@pytest.mark.parametrize(
-    "then",
-    [lambda rack: rack.ends("m1"), lambda rack: rack.adds("new", queue="own")],
-    ids=["it ends", "it is replaced"],
-)
-def test_nobody_is_evicted_for_a_stuck_member(happens, then):
-    rack = Rack(world({"x": ON_SPARE}))
-    happens(rack)
-    assert rack.step(15) == []
-    then(rack)
-    assert {*rack.step(11), *rack.victims} == {"x"}
-
-
-def test_a_gang_without_a_spare_is_evicted_only_as_stale_although_another_rack_is_free():
+def test_a_gang_without_room_in_its_rack_is_evicted_only_as_stale_although_another_rack_is_free():
     rack = Rack(world(fleet="1:a 1:a 1:b 1:b"))
     is_drained(rack)
     rack.ends("m1")
@@ -470,10 +295,41 @@ def test_a_repair_passes_a_reservation():
     assert rack.scheduler.backlog.reserved_nodes == 1
     fails(rack)
     rack.step(5)
-    assert [one.node for one in rack.scheduler.cluster.holds if one.former_pod == ObjectKey("default", "m1")] == ["n2"]
     rack.is_replaced()
     rack.step()
     assert rack.placed == {"new": "n2"}
+
+
+def as_spare(hold, **changed):
+    """Return a lost member's hold as a release before 0.36.0 wrote it for a spare on the third node."""
+    kept = {name: value for name, value in write_value(hold).items() if name not in changed}
+    said = {name: value for name, value in changed.items() if value is not None}
+    return kept | {"node": "n2", "allocations": {}, "volumes": [{"name": "data", "emptyDir": {}}]} | said
+
+
+@pytest.mark.parametrize(
+    ("changed", "held"),
+    [({"awaited": ["x"]}, []), ({"charge": None, "since": None}, []), ({}, ["n2"])],
+    ids=["victims were to leave", "the member still ran", "it was free"],
+)
+def test_the_stored_spare_of_an_earlier_release_stays_only_if_it_was_free(changed, held):
+    rack = Rack(world())
+    rack.ends("m1")
+    rack.step()
+    (hold,) = rack.cluster.holds
+    spare, gang = as_spare(hold, **changed), list(hold.beneficiary)
+    hold_set = {"apiVersion": "dra-scheduler.dev/v1alpha1", "kind": "HoldSet", "metadata": {"name": "n2"}}
+    recorded = {
+        "holds": [spare],
+        "replacements": {"wanting": [gang], "faulty": [["default", "m1"]]},
+        "spares": {"due": [[gang, rack.now]], "isStirred": True},
+        "sparePromises": [{"key": ["default", "dra-spare-1"], "node": "n2", "terms": {"reason": "Preempt"}}],
+    }
+
+    rack.restart([read(hold_set | {"spec": {"holds": [spare]}}), *rack.objects])
+
+    assert (rack.step(5), rack.held) == ([], held)
+    assert [one.node for one in migrated_state(recorded).holds] == held
 
 
 def test_a_gang_that_raises_its_minimum_waits_its_turn():
@@ -488,7 +344,7 @@ def test_a_gang_that_raises_its_minimum_waits_its_turn():
 
 def test_a_gang_whose_search_for_victims_is_put_off_is_not_given_up():
     delayed = {"groups": {"g": {"spec": {"preemptionDelay": "30s"}}}}
-    rack = Rack(merged(world({"x": ON_SPARE}), delayed))
+    rack = Rack(merged(world({"x": ON_THIRD}), delayed))
     fails(rack)
     assert rack.step(6) == []
     rack.ends("m1")
@@ -496,18 +352,6 @@ def test_a_gang_whose_search_for_victims_is_put_off_is_not_given_up():
     assert (rack.step(6), rack.victims) == ([], [])
     rack.step(30)
     assert rack.victims == ["x"]
-
-
-def test_the_spare_is_held_from_a_listed_taint_on_and_victims_wait_for_the_eviction(restart):
-    settings = replace(SETTINGS, eviction=EvictionSettings(fault_taints=frozenset({XID})))
-    free, taken = (Rack(world(pods), restart, settings) for pods in ({}, {"x": ON_SPARE}))
-    for rack in (free, taken):
-        rack.put(rule("NoSchedule"))
-        rack.arrives("rival", RIVAL | {"spec": {"preemptionPolicy": "Never"}})
-        assert rack.step(10)[:1] == ["m1"]
-    assert (free.held, free.placed) == (["n2"], {})
-    taken.terminates("m1")
-    assert taken.step(6)[:1] == ["x"]
 
 
 @pytest.mark.parametrize(("gpus", "placed"), [(1, {"new": "n2"}), (2, {})])
@@ -545,44 +389,13 @@ def test_a_member_without_devices_is_not_replaced_first_by_one_with_devices():
     ],
 )
 @pytest.mark.parametrize("restart", RESTARTS)
-def test_a_job_is_not_moved_for_a_spare_if_that_takes_its_last_retry(restart, spec, evicted):
+def test_a_job_is_not_moved_for_a_replacement_if_that_takes_its_last_retry(restart, spec, evicted):
     owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "j", "uid": "j"}
     job = {**owner, "metadata": {"name": "j", "namespace": "default", "uid": "j"}, "spec": spec}
     pod = OF_OTHERS | {"metadata": {"ownerReferences": [owner | {"controller": True}]}}
     rack = Rack(world({"x": pod}, "1:a 1:a 1:a 1:b") | {"objects": {"job": job}}, restart)
     rack.step()
     fails(rack)
-    assert rack.step(2) == evicted
-
-
-@pytest.mark.parametrize("end", ["fails", "is deleted", "is pruned and deleted"])
-def test_a_replacement_preempts_by_itself_once_the_promise_for_its_spare_has_ended(end):
-    rack = Rack(world({"x": ON_SPARE, "y": ON_SPARE | {"runs": "n3"}}, "1:a 1:a 1:a 1:a"))
-    fails(rack)
-    rack.step()
-    (request,) = rack.requests.values()
     rack.is_replaced()
     rack.step(2)
-    assert rack.victims == []
-    if end == "is pruned and deleted":
-        # An older CRD drops the field, and the binder deletes a request without a pod.
-        rack.put(replace(request, spec=replace(request.spec, promise=replace(request.spec.promise, spare_for=""))))
-    if end == "fails":
-        rack.api.set_phase(request, FAILED)
-    else:
-        rack.drop(type(request), request.key.name)
-    rack.step(2)
-    assert len(rack.victims) == 1
-
-
-@pytest.mark.parametrize("end", ["fails", "is deleted"])
-def test_victims_back_off_if_the_binder_ends_their_promise(end):
-    rack = Rack(world({"x": ON_SPARE}, member={"grace": 300}))
-    is_deleted(rack)
-    promises, until = 0, rack.now + 9
-    while rack.now < until and promises < 30:
-        rack.step(1)
-        for request in list(rack.requests.values()):
-            promises += 1
-            rack.api.set_phase(request, FAILED) if end == "fails" else rack.drop(type(request), request.key.name)
-    assert promises == 1
+    assert rack.victims == evicted

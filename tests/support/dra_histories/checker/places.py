@@ -57,7 +57,7 @@ class Places:
                 gang = self._books.pods[pod].gang
                 self._forgive(gang.workload.workload)
                 is_open = not any(self._books.nodes[one.node].is_cordoned for one in gang.running)
-                has_place = is_open and not self._is_place_broken(self._books.pods[pod])
+                has_place = is_open and not self._books.is_faulty(self._books.pods[pod])
                 if has_place and gang.is_whole and len(gang.running) == sum(gang.needs.minimum.values()) > 1:
                     self._owe(gang, is_moved=False)
             case ev.Acted(verb, target) if verb not in HARMLESS:
@@ -93,12 +93,6 @@ class Places:
     @property
     def _is_down(self) -> bool:
         return self._books.now <= self._books.down_until
-
-    def _is_place_broken(self, pod: Member) -> bool:
-        """Whether the pod has a tainted GPU, and its node too few sound ones for a replacement."""
-        books = self._books
-        others = [one for one in books.pods.values() if one is not pod]
-        return books.is_faulty(pod) and books.free(books.nodes[pod.node], others) < pod.made.gpus
 
     def _follow_decision(self, event: ev.Event) -> None:
         if not isinstance(event, ev.Bound | ev.Nominated):

@@ -42,7 +42,7 @@ class EvictionRights:
             self._ended.setdefault(key, now)
         if new and (promise := new["spec"].get("promise")) and (key := _version(new)) not in self._promises:
             decision = new["spec"].get("gang", {}).get("id") or str(key)
-            preemptor = promise.get("spareFor") or new["spec"]["podName"]
+            preemptor = new["spec"]["podName"]
             victims = {one["uid"]: _eviction(one, promise, preemptor) for one in promise.get("victims", ())}
             marked = (one for one in promise.get("victims", ()) if one.get("borrowed") or one.get("violatesBudget"))
             deletable = frozenset(one["uid"] for one in marked)

@@ -73,7 +73,7 @@ class EvictedPods:
 
     def promised(self, request: BindRequest, *, is_gone: bool = False) -> None:
         """Take note of the victims that the binder is to evict, or is to evict no longer."""
-        preemptor = request.spare_for or request.pod_key
+        preemptor = request.pod_key
         for uid in self._promised.pop(request.key, ()):
             if (known := self._intents.get(uid)) is not None and known.until == float("inf"):
                 is_passed_on = known.preemptor != preemptor and any(uid in one for one in self._promised.values())
