@@ -61,10 +61,6 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         leaf = self.tree.leaf(queue)
         return not self.above_share(leaf, demand, self.deserved(leaf))
 
-    def is_within_share(self, queue: str, held: Amounts | None = None) -> bool:
-        """Whether the queue uses no more than it is `entitled` to: what is staying, unless `held` is given."""
-        return self.dominant_share(self.charges.staying(queue) if held is None else held, self.entitled(queue)) <= 1
-
     def uncounted(self, demand: Amounts) -> Container[str]:
         """Return all resources that `counts` leaves out."""
         return _OF_NODES - self.contended if demand.get(GPU) or has_devices(demand) else ()

@@ -9,7 +9,7 @@ missing, a service within its quota leaves other queues only their part of what 
 
 Work without a written quota gives way only to a job within quota, and only as far as all of it exceeds the remainder.
 
-Each right is judged by itself. The loop looks ahead for a second job that would take the place (`outranked_reclaims`).
+Each right is judged by itself. Whether one eviction would lead to another is asked of `Aftermath`.
 
 An excess counts only in a resource that the job asks for and the victim uses. For a job with devices, `cpu` and
 `memory` count only while queues ask for more than there is, or to evict a pod without devices. A written quota of them
@@ -22,7 +22,7 @@ parent's. Under a lowered limit, a parent's own pods have what its children's qu
 preempts to stay within its share takes only pods that are in its way.
 """
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping
 from itertools import pairwise
 
 import msgspec
@@ -573,6 +573,140 @@ class VictimTally:
     def take_sparingly(self, victim: VictimCharge) -> Refusal | None:
         """Like `take`, but refuse a victim that causes `hardship`."""
         return self._rights.hardship(victim, self._taken) or self.take(victim)
+
+
+class Aftermath:
+    """Whether a job would be evicted again, or come back, once queues have lost what is `gone` and got what is `added`.
+
+    This is a forecast from the shares alone: the job that would reclaim mostly does not exist yet, so it has no
+    `ReclaimRights`. The questions differ in three ways, and each states its choice:
+
+    - The *bound*: a queue's quota (`deserved`), its fair share, which is cut to its requests, or the larger of the two
+      (`entitled`).
+    - The *measure*: those named `by_all` weigh all that a queue uses, even cpu and memory of which there is enough.
+      The others weigh only what is asked for.
+    - The *level*: the job's own queue, its side (the diverging ancestor), or those between them too.
+
+    Within one queue only priorities count: see `could_preempt`.
+    """
+
+    __slots__ = ("_changed", "_table")
+
+    def __init__(
+        self, table: ShareTable, gone: Mapping[str, Amounts] | None = None, added: Collection[tuple[str, Amounts]] = ()
+    ) -> None:
+        self._table = table
+        self._changed: dict[str, Amounts] = {}
+        if gone:
+            self._add(gone.items(), -1)
+        if added:
+            self._add(added, 1)
+
+    def is_owed_by_all(self, queue: str) -> bool:
+        """Whether the queue is within what it is entitled to, so that it could reclaim, and need not give way."""
+        return self._is_within(self._table.tree.leaf(queue))
+
+    def could_reclaim_by_all(self, victim_queue: str, queue: str, back: Aftermath) -> bool:
+        """Whether a victim could reclaim from the queue's side. Once it is `back`, its own queue and side must fit."""
+        own, payer = self._table.tree.diverging_ancestors(victim_queue, queue)
+        is_owed = back._is_within(own) and back.is_owed_by_all(victim_queue)
+        return is_owed and not self._is_within(payer)
+
+    def could_reclaim_gpus(self, victim_queue: str, size: int, queue: str, place: Amounts) -> bool:
+        """Whether a victim with GPUs of this size could reclaim a `place` of the queue, by the model of that place.
+
+        Either bound will do, if it is the same for both. The victim is judged by its own queue, the payer by its side.
+        """
+        table, tree = self._table, self._table.tree
+        own, payer = tree.leaf(victim_queue), tree.diverging_ancestors(victim_queue, queue)[1]
+        judged = tree.models.judged(place)
+        return any(
+            self._room(own, name, bound) >= size and self._room(payer, name, bound) < 0
+            for name in (GPU, *tree.models.of_gpu)
+            if judged.get(name)
+            for bound in (table.deserved, table.entitled)
+        )
+
+    def could_take_back(self, victim_queue: str, demand: Amounts, queue: str, *, is_above_share: bool) -> bool:
+        """Whether a victim fits again on any level below the ancestors that it has in common with a job of the queue.
+
+        The bound is its quota, or what it is entitled to if that job `is_above_share`.
+        """
+        table, tree = self._table, self._table.tree
+        bound = table.entitled if is_above_share else table.deserved
+        levels = set(tree.path(tree.leaf(victim_queue))).difference(tree.path(queue))
+        return not all(self._excess(level, demand, bound) for level in levels)
+
+    def could_reclaim_borrowed(self, victim_queues: Iterable[str], queue: str, borrowed: Iterable[str]) -> bool:
+        """Whether a victim's queue has less than it is entitled to of something that the queue has `borrowed`."""
+        table, leaf = self._table, self._table.tree.leaf
+        entitled = {other: table.entitled(other) for other in set(map(leaf, victim_queues)) - {leaf(queue)}}
+        shares = ((name, {other: bounds[name] for other, bounds in entitled.items()}) for name in borrowed)
+        return any(self._is_any_short(name, by_queue) for name, by_queue in shares)
+
+    def could_reclaim_as_waiting(self, queue: str, demand: Amounts) -> bool:
+        """Whether a waiting job's demand alone fits the fair share. Its own victims may make room for it there.
+
+        Unlike in the other questions, a parent's own pods count on the share of the whole parent.
+        """
+        return not self._table.above_share(queue, demand, self._table.fair_share(queue), NO_AMOUNTS)
+
+    def borrowed(self, queue: str, demand: Amounts) -> list[str]:
+        """Return the resources in which the demand takes the queue above its quota, each judged by itself."""
+        table, leaf = self._table, self._table.tree.leaf(queue)
+        asked = table.tree.models.judged(demand)
+        return [name for name, amount in asked.items() if self._excess(leaf, {name: amount}, table.deserved)]
+
+    def begins_to_borrow(self, queue: str, demand: Amounts) -> bool:
+        """Whether the queue is within its quota of the first resource in which the demand takes it above that."""
+        leaf, bound = self._table.tree.leaf(queue), self._table.deserved
+        return bool(name := self._excess(leaf, demand, bound)) and self._room(leaf, name, bound) >= 0
+
+    def exceeds_share(self, queue: str, demand: Amounts) -> bool:
+        """Whether the demand takes the queue above what it is entitled to, so that another one could reclaim."""
+        return bool(self._excess(self._table.tree.leaf(queue), demand, self._table.entitled))
+
+    def soon_reclaimed(self, leaf: str, demand: Amounts) -> str:
+        """Return a scarce resource in which the demand `exceeds_share`, while another queue lacks its fair share."""
+        table = self._table
+        names = [name for name in demand if name not in _OF_NODES] or demand
+        for name in sorted(table.contended.intersection(names)):
+            is_above = self._excess(leaf, {name: demand[name]}, table.entitled)
+            if is_above and self._is_any_short(name, table.shares[name], table.tree.path(leaf)):
+                return name
+        return ""
+
+    def _is_within(self, queue: str) -> bool:
+        return self._table.dominant_share(self._used(queue), self._table.entitled(queue)) <= 1
+
+    def _excess(self, queue: str, demand: Amounts, bound: Callable[[str], Amounts]) -> str:
+        return self._table.above_share(queue, demand, bound(queue), self._changed.get(queue))
+
+    def _room(self, queue: str, name: str, bound: Callable[[str], Amounts]) -> int:
+        return bound(queue)[name] - self._used(queue).get(name, 0)
+
+    def _is_any_short(self, name: str, shares: Mapping[str, int], besides: Container[str] = ()) -> bool:
+        used = self._used if self._changed else self._table.charges.staying
+        return any(used(queue).get(name, 0) < share for queue, share in shares.items() if queue not in besides)
+
+    def _used(self, queue: str) -> Amounts:
+        return self._changed[queue] if queue in self._changed else self._table.charges.staying(queue)
+
+    def _add(self, changes: Iterable[tuple[str, Amounts]], sign: int) -> None:
+        tree = self._table.tree
+        for queue, amounts in changes:
+            for level in tree.path(tree.leaf(queue)):
+                self._changed[level] = plus(self._used(level), amounts, sign)
+
+
+def could_preempt(victims: Iterable[tuple[str, int]], spared: Collection[tuple[str, int]]) -> bool:
+    """Whether the replacement of a victim could preempt a spared pod. Both are given by queue and priority."""
+    return any(queue == other and priority > less for queue, priority in victims for other, less in spared)
+
+
+def growth(demand: Amounts, freed: Amounts) -> Amounts:
+    """Return what a queue uses more once its job has the demand, and its own victims have `freed` so much."""
+    return {name: amount for name, amount in plus(demand, freed, -1).items() if amount > 0}
 
 
 def _position(table: ShareTable, queue: str) -> _Position:

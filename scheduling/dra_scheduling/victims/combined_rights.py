@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.model.crds.bindrequests import OVERRUN, OVERRUNS
 from dra_scheduling.queues.amounts import NO_AMOUNTS
-from dra_scheduling.queues.reclaim_rights import ReclaimRights
+from dra_scheduling.queues.reclaim_rights import Aftermath, ReclaimRights, growth
 from dra_scheduling.victims.eviction_units import FREE, OWN_WORK_RANK, Tier, Unit, occupants_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
@@ -94,10 +94,9 @@ class CombinedRights(Reclaim):
 
     def exceeds_share(self, units: Sequence[Unit]) -> bool:
         """Whether the job takes its queue further above its fair share than these victims take it back."""
-        table, queue = self._table, self._job.queue
-        change = plus(self._reclaimer.demand, self._freed(queue, occupants_of(units)), -1)
-        growth, leaf = {name: amount for name, amount in change.items() if amount > 0}, table.tree.leaf(queue)
-        return bool(table.above_share(leaf, growth, table.entitled(leaf)))
+        queue = self._job.queue
+        more = growth(self._reclaimer.demand, self._freed(queue, occupants_of(units)))
+        return Aftermath(self._table).exceeds_share(queue, more)
 
     def makes_up_for_guess(self, units: Sequence[Unit]) -> bool:
         """Whether the queue's share calls for victims of its own, while a part of what it uses is only guessed."""

@@ -11,6 +11,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, RECLAIM
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU
+from dra_scheduling.queues.reclaim_rights import Aftermath
 from dra_scheduling.victims.consolidation import SpareDevices
 from dra_scheduling.victims.final_check import ForJob, permitted_victims
 from dra_scheduling.victims.occupants import Occupants
@@ -45,10 +46,11 @@ def _needs_idle_gpus(occupants: Occupants, preemptor: Preemptor) -> bool:
         return False
     nodes = DemandRooms(occupants, preemptor.demands[0]).helpful(cluster.nodes)
     idle = SpareDevices(occupants).counted_on(nodes) * NANO_PER_UNIT
+    shares = Aftermath(table)
     for pod in _further_pods(cluster, preemptor):
         pods.append(pod)
         demand = plus(demand, cluster.charges.demand((pod,)))
-        if table.above_share(queue, demand, table.entitled(queue)):
+        if shares.exceeds_share(preemptor.job.queue, demand):
             return False
         if demand.get(GPU, 0) > idle:
             return not cluster.limits.would_exceed(pods)

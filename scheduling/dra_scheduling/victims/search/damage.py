@@ -13,6 +13,7 @@ from typing import NamedTuple
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.restarts import RESTART_SECONDS
 from dra_scheduling.model.crds.bindrequests import OVERRUNS, PREEMPT
+from dra_scheduling.queues.reclaim_rights import Aftermath, could_preempt
 from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.harm import Harm
 from dra_scheduling.victims.lost_work import SLOW_SECONDS, end_of
@@ -105,7 +106,7 @@ def is_better(cluster: Cluster, other: VictimPlan, first: VictimPlan) -> bool:
     back = [one for one in taken if cluster.jobs.is_replaced(one.pod)]
     if mine.short < theirs.short:
         # A quota weighs more than the order among the priorities that would go in any case.
-        return not _outrank(back, _highest_of_short_queues(first))
+        return not could_preempt(_ranks(back), _ranks(_highest_of_short_queues(first)))
     if mine.outages < theirs.outages:
         spared = [one for one in _stopped(cluster, first.victims) if one not in after]
         return not _is_too_dear_for_service(cluster, other, first, spared)
@@ -118,7 +119,7 @@ def is_better(cluster: Cluster, other: VictimPlan, first: VictimPlan) -> bool:
         spared = [one for one in spared if one.pod.grace_seconds > SLOW_SECONDS]
     is_dearer = other.victims.cost.violations > first.victims.cost.violations
     is_dearer |= len(_preempted(other.victims)) > len(_preempted(first.victims))
-    return not (is_dearer or _outrank(taken, spared))
+    return not (is_dearer or could_preempt(_ranks(taken), _ranks(spared)))
 
 
 def narrowings(
@@ -178,7 +179,8 @@ def _owed_a_place(cluster: Cluster, kinds: Iterable[VictimAttributes]) -> set[Vi
     if not cluster.queues:
         return set()
     back = (one for one in kinds if not (one.harm is Harm.END or one.manager or one.is_placeholder))
-    return {one for one in back if cluster.shares.current().is_within_share(cluster.queues.leaf(one.queue))}
+    before = Aftermath(cluster.shares.current())
+    return {kind for kind in back if before.is_owed_by_all(kind.queue)}
 
 
 def seconds_to_leave(found: Victims, now: float) -> float:
@@ -187,14 +189,14 @@ def seconds_to_leave(found: Victims, now: float) -> float:
 
 
 def _is_exposed(cluster: Cluster, job: Preemptor, found: Victims) -> bool:
-    table, leaf = cluster.shares.current(), cluster.queues.leaf
-    own, placed = leaf(job.job.queue), cluster.queues.models.judged(cluster.charges.demand_at(found.assignments))
-    borrowed = [name for name, amount in placed.items() if table.above_share(own, {name: amount}, table.deserved(own))]
+    # The victims still count for their queues here.
+    before = Aftermath(cluster.shares.current())
+    borrowed = before.borrowed(job.job.queue, cluster.charges.demand_at(found.assignments))
     if not (borrowed and job.is_within_quota(cluster)):
         return False
     paid = (unit for unit in found.lost if unit.tier != FREE and not unit.job.is_placeholder)
-    back = {leaf(unit.job.queue) for unit in paid if any(map(cluster.jobs.is_replaced, unit.pods))} - {own}
-    return any(table.charges.staying(one).get(name, 0) < table.entitled(one)[name] for one in back for name in borrowed)
+    back = {unit.job.queue for unit in paid if any(map(cluster.jobs.is_replaced, unit.pods))}
+    return before.could_reclaim_borrowed(back, job.job.queue, borrowed)
 
 
 def _preempted(found: Victims) -> list[Occupant]:
@@ -203,10 +205,8 @@ def _preempted(found: Victims) -> list[Occupant]:
     return [one for one in running if found.ground_of(one.uid) == PREEMPT and not one.job.is_placeholder]
 
 
-def _outrank(taken: Iterable[Occupant], spared: Iterable[Occupant]) -> bool:
-    """Whether the replacement of a victim could preempt a spared pod, so that both would lose their work."""
-    higher, lower = ({(one.job.queue, one.job.priority) for one in some} for some in (taken, spared))
-    return any(queue == other and priority > less for queue, priority in higher for other, less in lower)
+def _ranks(pods: Iterable[Occupant]) -> set[tuple[str, int]]:
+    return {(pod.job.queue, pod.job.priority) for pod in pods}
 
 
 def _undoes_move(plan: VictimPlan) -> bool:
