@@ -11,7 +11,6 @@ from typing import NamedTuple
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of, written_duration
-from dra_scheduling.extended_resources.resource_names import DeviceRank
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher
@@ -143,7 +142,7 @@ class RunLimits:
 
     def _read_gang(self, key: JobKey) -> list[Pod]:
         members = self._members(Job(key=key))
-        running = list(filter(_runs, self._deciding(members)))
+        running = self._deciding(list(filter(_runs, members)))
         late = [pod for pod in running if pod.key in self._late]
         is_over = len(late) == len(running) if late else None
         was_over = exchange(self._late_gangs, key, is_over)
@@ -182,16 +181,16 @@ class RunLimits:
         return [pod for pod in self._jobs.members(job) if not is_foreign_launcher(self._jobs, pod)]
 
     def _deciding(self, members: list[Pod]) -> list[Pod]:
-        """Return the members whose limits are the run's. Once one with devices runs, none without prolongs it."""
-        rank_of = self._jobs.device_rank
-        highest = max(map(rank_of, filter(_runs, members)), default=DeviceRank.NONE)
-        return [pod for pod in members if rank_of(pod) >= highest]
+        """Return those of the members whose limits are the run's: beside one with devices, none without prolongs it."""
+        return self._jobs.with_devices(members) or members
 
     def _of_members(self, job: Job) -> str | None:
-        members = self._deciding([pod for pod in self._members(job) if not self._jobs.is_left_over(pod)])
-        if not all(_annotated(pod) for pod in members if _runs(pod) or has_completed(pod)):
+        members = [pod for pod in self._members(job) if not self._jobs.is_left_over(pod)]
+        running = self._deciding(list(filter(_runs, members)))
+        unlimited = [pod for pod in members if has_completed(pod) and not _annotated(pod)]
+        if not all(map(_annotated, self._deciding(running + unlimited) if unlimited else running)):
             return ""
-        if not (limits := list(filter(None, map(_annotated, filter(_runs, members))))):
+        if not (limits := list(filter(None, map(_annotated, running)))):
             return None
         seconds, start = map(max, zip(*limits, strict=True))
         return written_duration(seconds) + (SINCE + time_of(start) if start else "")

@@ -1,5 +1,6 @@
 """Which resource names are extended resources or devices, and which pods ask for them."""
 
+from collections.abc import Callable
 from enum import IntEnum
 from fnmatch import fnmatchcase
 from functools import lru_cache
@@ -92,18 +93,28 @@ class DeviceRank(IntEnum):
 
 
 def device_rank(pod: Pod, known: tuple[str, ...] = DEVICE_RESOURCES) -> DeviceRank:
-    """Return the rank of a pod by its spec alone. A claim counts as a known device.
+    """Return the rank of a pod by its spec alone. A claim counts as a known device."""
+    return DeviceRank.KNOWN_DEVICE if pod.spec.resource_claims else resource_rank(pod, known)
+
+
+def resource_rank(pod: Pod, known: tuple[str, ...], is_gpu: Callable[[str], bool] | None = None) -> DeviceRank:
+    """Return the rank of a pod by the resources of its containers.
 
     A limit counts only where no request is written, because a pod gets what it requests. The API server takes the
     implicit name of a class for a native resource, so it accepts a request of 0 beside any limit.
     """
-    if pod.spec.resource_claims:
-        return DeviceRank.KNOWN_DEVICE
     rank = DeviceRank.NONE
-    for one in (*pod.spec.containers, *pod.spec.init_containers):
-        for name, amount in one.resources.requested.items():
-            if amount.nano and is_device_name(name, known):
-                return DeviceRank.KNOWN_DEVICE
-            if amount.nano and is_extended_name(name):
-                rank = DeviceRank.OTHER_RESOURCE
+    for container in (*pod.spec.containers, *pod.spec.init_containers):
+        for name, amount in container.resources.requested.items():
+            if amount.nano:
+                if "/" in name and is_gpu and is_gpu(name):
+                    return DeviceRank.GPU
+                rank = max(rank, _rank_of_name(name, known))
     return rank
+
+
+@lru_cache(maxsize=4096)
+def _rank_of_name(name: str, known: tuple[str, ...]) -> DeviceRank:
+    if is_device_name(name, known):
+        return DeviceRank.KNOWN_DEVICE
+    return DeviceRank.OTHER_RESOURCE if is_extended_name(name) else DeviceRank.NONE

@@ -52,6 +52,8 @@ class Deferred(Struct, frozen=True):
 
     pods: Sequence[Pod]
     steps: int = 0
+    is_new: bool = False
+    """Whether this attempt has handed a search to the background, and the job had none there."""
 
 
 AttemptResult = Tried | Deferred

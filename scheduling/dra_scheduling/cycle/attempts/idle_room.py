@@ -3,7 +3,7 @@
 The count can only prove that a job does not fit. It asks no node's rules, so it is cheap for any number of jobs.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import NamedTuple
 
@@ -101,8 +101,7 @@ class IdleRoom:
 
         Only the reservations of nodes with room are judged. To ask all of them takes several times as long.
         """
-        reserved, one_pod = self._cluster.reservations, sizes._replace(pods=1)
-        nodes = {name: one for name, one in self._state.nodes.items() if has_room(one_pod, (one,))}
+        reserved, nodes = self._cluster.reservations, dict(self._taking_one(sizes))
         holds = [hold for name, one in nodes.items() if not one.is_open and (hold := reserved.on(name))]
         if self._cursor < 0 or not holds:
             return False
@@ -120,11 +119,14 @@ class IdleRoom:
 
     def few_nodes(self, sizes: PodSizes) -> list[str] | None:
         """Return the nodes that may take one such pod; None if there are many, or before the first look."""
-        nodes, one_pod = self._state.nodes, sizes._replace(pods=1)
         if self._cursor < 0:
             return None
-        found = list(islice((name for name, one in nodes.items() if has_room(one_pod, (one,))), FEW_NODES + 1))
+        found = dict(islice(self._taking_one(sizes), FEW_NODES + 1))
         return sorted(found) if len(found) <= FEW_NODES else None
+
+    def _taking_one(self, sizes: PodSizes) -> Iterator[tuple[str, IdleNode]]:
+        one_pod = sizes._replace(pods=1)
+        return (named for named in self._state.nodes.items() if has_room(one_pod, named[1:]))
 
     def without(self, victims: Iterable[Occupant]) -> list[IdleNode]:
         """Return the nodes that would have idle devices if these pods were gone."""

@@ -9,6 +9,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from dra_scheduling.cycle.attempts.attempt import Deferred
 from dra_scheduling.cycle.attempts.job_attempts import JobAttempts
 from dra_scheduling.cycle.attempts.reporting import Reporting
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, decided
@@ -88,9 +89,11 @@ class ReadyJobs:
         is_over = foreground_deadline(self._deadlines, self._searches.patience, CALL_PART)
         with closing(self._order.take(now, limit, outcomes)) as pods:
             for pod in pods:
-                uid, deferred = pod.metadata.uid, len(self._searches.by_key)
+                uid, has_gone = pod.metadata.uid, False
                 if uid not in outcomes and not self._equal.passes_over(pod):
-                    steps -= max(self._attempts.attempt(pod, outcomes, now).steps, LEAST_STEPS)
+                    result = self._attempts.attempt(pod, outcomes, now)
+                    steps -= max(result.steps, LEAST_STEPS)
+                    has_gone = type(result) is Deferred and result.is_new
                     admitted += self._count_attempt(pod, outcomes.get(uid), now)
                 self._equal.follow_holds(now)
                 entry, outcome = queue.entry(pod), outcomes.get(uid)
@@ -99,7 +102,7 @@ class ReadyJobs:
                 in_vain = is_retry and type(outcome) is not Assignment and queue.state_of(uid) is not EntryState.READY
                 # A job that has just gone to the background no longer heads the order. If the call went on, hundreds of
                 # such jobs would each use up the time limit while new pods wait.
-                retried = uid if in_vain and len(self._searches.by_key) <= deferred else ""
+                retried = uid if in_vain and not has_gone else ""
                 if is_late := is_over():
                     queue.rate_limiter.note_timeout(entry.tenant if entry else "")
                 # A job that may reserve at once does so in the next call. If this one went on, later jobs would take
