@@ -112,8 +112,7 @@ def as_promise(assignment: Assignment, victims: Iterable[str] = (), claims: Iter
     if (terms := assignment.promise) is not None:
         victims = (*(victim.uid for victim in terms.victims), *terms.awaited)
         claims = (ObjectKey(*name.partition("/")[::2]) for name in terms.victim_claims)
-    is_firm = bool(terms and terms.firm)
-    return Promise(assignment=assignment, victims=tuple(victims), victim_claims=tuple(claims), is_firm=is_firm)
+    return Promise(assignment=assignment, victims=tuple(victims), victim_claims=tuple(claims))
 
 
 def _awaited(promise: Promise) -> set[str | ObjectKey]:

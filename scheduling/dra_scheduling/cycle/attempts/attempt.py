@@ -6,7 +6,7 @@ from msgspec import Struct
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster.pod_placement import HintsOf
-from dra_scheduling.model.crds.holds import MOVE, Hold
+from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome, Refused
 
@@ -23,11 +23,6 @@ class Attempt(Struct, frozen=True):
     hints: HintsOf
     lent: Mapping[str, Hold]
     """By pod UID, the places that are held for the job. They count as free during its attempt."""
-
-    @property
-    def is_moved(self) -> bool:
-        """Whether it was lent the place of a moved pod."""
-        return any(hold.kind == MOVE for hold in self.lent.values())
 
 
 class Tried(Struct, frozen=True):

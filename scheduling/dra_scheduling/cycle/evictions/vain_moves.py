@@ -13,28 +13,22 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU
 from dra_scheduling.queues.reclaim_rights import Aftermath
 from dra_scheduling.victims.consolidation import SpareDevices
-from dra_scheduling.victims.final_check import ForJob, permitted_victims
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim
 from dra_scheduling.victims.search.bounds import DemandRooms
 from dra_scheduling.victims.search.victim_search import Victims
-from dra_scheduling.victims.settings import EvictionSettings
 from kube_cel.quantity import NANO_PER_UNIT
 
 
-def without_vain_moves(
-    occupants: Occupants, preemptor: Preemptor, found: Victims, settings: EvictionSettings, now: float
-) -> Victims:
-    """Return the same victims as reclaimed ones, if all that they hold is borrowed and the moves are in vain."""
+def instead_of_vain_moves(occupants: Occupants, preemptor: Preemptor, found: Victims) -> Victims | None:
+    """Propose to reclaim the same victims, if all that they hold is borrowed and the moves are in vain."""
     if found.reason != CONSOLIDATE or found.later or not _needs_idle_gpus(occupants, preemptor):
-        return found
+        return None
     rights = Reclaim(occupants, preemptor)
     if any(map(rights.verdict_on, found.units)) or rights.left_short(rights.reclaimed(found.units)):
-        return found
-    lost = replace(found, reason=RECLAIM, moves={})
-    permitted = permitted_victims(occupants.cluster, ForJob(occupants, preemptor, lost), settings, now)
-    return found if isinstance(permitted, str) else permitted
+        return None
+    return replace(found, reason=RECLAIM, moves={})
 
 
 def _needs_idle_gpus(occupants: Occupants, preemptor: Preemptor) -> bool:
