@@ -12,7 +12,7 @@ from dra_releases.offers import RELEASES, having, opened
 from dra_scheduling import LeadershipChanged, ObjectChanged, Scheduler
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.recording.replay import replay
-from dra_scheduling.disruption import DecisionRecord, record_of
+from dra_scheduling.disruption.decision_annotations import DecisionRecord, record_of
 from dra_scheduling.inventory.nominations import nominees_of, with_nominees
 from dra_scheduling.jobs.sources.kai_podgroups import description_of, job_of_group
 from dra_scheduling.model.metadata.format_versions import NOMINATED_PODS_VERSION, versioned

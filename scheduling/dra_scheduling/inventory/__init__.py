@@ -1,6 +1,6 @@
 """What nodes could be made, and which ones are being made."""
 
-from dra_scheduling.inventory.inventory import Inventory, InventoryObject
+from dra_scheduling.inventory.inventory import Inventory
 from dra_scheduling.inventory.machine import Machine, MachineOffering
 from dra_scheduling.inventory.machine_table import MachineTable
 from dra_scheduling.inventory.nodepool_templates import PoolTemplate
@@ -8,7 +8,6 @@ from dra_scheduling.inventory.nominations import Nominee, nominees_of, place_in,
 
 __all__ = [
     "Inventory",
-    "InventoryObject",
     "Machine",
     "MachineOffering",
     "MachineTable",

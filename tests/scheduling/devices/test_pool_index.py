@@ -16,7 +16,8 @@ from dra_builders.values import (
     pool,
     resource_slice,
 )
-from dra_scheduling.devices import EVERY_NODE, NO_NODE, NodePlace, PoolIndex, PoolOnNode, Reach
+from dra_scheduling.devices import NodePlace, PoolIndex, PoolOnNode, Reach
+from dra_scheduling.devices.indexed_slice import EVERY_NODE, NO_NODE
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm
 from dra_scheduling.model.slices import ResourceSlice

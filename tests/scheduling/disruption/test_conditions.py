@@ -5,8 +5,8 @@ from msgspec.structs import replace
 
 from dra_cases.fleet import BORN, Fleet, Json
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.disruption import ConditionInputs, DecisionRecord, Drift, deletion_reason_step, with_conditions_step
-from dra_scheduling.disruption.decision_annotations import annotated
+from dra_scheduling.disruption import ConditionInputs, Drift, deletion_reason_step, with_conditions_step
+from dra_scheduling.disruption.decision_annotations import DecisionRecord, annotated
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim

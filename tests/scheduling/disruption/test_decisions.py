@@ -6,16 +6,10 @@ from msgspec.structs import replace
 from dra_cases.fleet import BORN, DRIVER, NOW, Fleet, Json, claim
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.disruption import (
-    Decision,
-    DisruptionView,
-    Ineligible,
-    NodeActivity,
-    WhatIfOptions,
-    next_decision,
-    survey,
-)
+from dra_scheduling.disruption import DisruptionView, Ineligible, NodeActivity, WhatIfOptions, next_decision
+from dra_scheduling.disruption.candidates import survey
 from dra_scheduling.disruption.decision_annotations import annotated
+from dra_scheduling.disruption.methods import Decision
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import DeviceID

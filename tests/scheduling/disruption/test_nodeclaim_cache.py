@@ -11,7 +11,8 @@ from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.nodes.disrupt import Disruptor, DisruptState
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.timers import NO_DEADLINES
-from dra_scheduling.disruption import DisruptionView, NodeActivity, WhatIfOptions, next_decision, next_steps, survey
+from dra_scheduling.disruption import DisruptionView, NodeActivity, WhatIfOptions, next_decision, next_steps
+from dra_scheduling.disruption.candidates import survey
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, DecisionRecord
 from dra_scheduling.disruption.methods import MOST_TOGETHER
 from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache

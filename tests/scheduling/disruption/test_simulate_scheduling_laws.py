@@ -6,7 +6,8 @@ from hypothesis import strategies as st
 from dra_cases.fleet import NOW, Fleet
 from dra_cases.sampling import sample_size
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.disruption import Decision, DisruptionView, WhatIfOptions, next_decision, simulate_without
+from dra_scheduling.disruption import DisruptionView, WhatIfOptions, next_decision, simulate_without
+from dra_scheduling.disruption.methods import Decision
 from dra_scheduling.disruption.prices import Prices
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey

@@ -6,8 +6,8 @@ from dra_builders.values import GPU_DRIVER, NIC_DRIVER, devices, labelled, pool,
 from dra_cases.gpu_clusters import objects
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.nodeclaims import NodeSlices, gate_reason, published_devices
-from dra_scheduling.nodeclaims.initialization import EMPTY, NOT_PUBLISHED
+from dra_scheduling.nodeclaims import NodeSlices, gate_reason
+from dra_scheduling.nodeclaims.initialization import EMPTY, NOT_PUBLISHED, published_devices
 
 NODE = "n1"
 

@@ -46,8 +46,7 @@ def saved_files(page: str) -> dict[str, str]:
 def anchors(page: str) -> set[str]:
     """Return what may follow `#` in a link to the page: its headings."""
     headings = re.findall(r"^#+ (.+)$", prose(page), re.MULTILINE)
-    kept = re.findall(r'<a id="([^"]+)"></a>', prose(page))
-    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings} | set(kept)
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
 def code_spans(page: str) -> set[str]:

@@ -19,8 +19,8 @@ from dra_scheduling.cycle.events import DisruptionWrites
 from dra_scheduling.cycle.nodes.disrupt import MOST_NOTICES, NOTICE_SECONDS, Disruptor, StayNotices
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.timers import NO_DEADLINES
-from dra_scheduling.disruption import Close, Create, DecisionRecord, Ineligible, MarkNodeClaim, Stay, Step
-from dra_scheduling.disruption.decision_annotations import annotated
+from dra_scheduling.disruption import Close, Create, Ineligible, MarkNodeClaim, Stay, Step
+from dra_scheduling.disruption.decision_annotations import DecisionRecord, annotated
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
