@@ -139,7 +139,7 @@ TABLES: Mapping[str, Sequence[Column]] = {
         Column("error, h p50/p90", _first_and_last, "error"),
         Column("no later than told, %", title="started no later than expected, %"),
     ),
-    "quality-failures": (Column("jobs", _week), Column("settings"), *_rounded("stops (GPUs)", "idle (saved)")),
+    "quality-failures": (Column("jobs"), Column("settings"), *_rounded("stops (GPUs)", "idle (saved)")),
     "quality-node-faults": (*map(Column, node_faults.COLUMNS[:5]), *_rounded(*node_faults.COLUMNS[5:])),
     "quality-idle": tuple(map(Column, idle_weeks.COLUMNS)),
     "binds": BINDS,

@@ -135,7 +135,6 @@ def _public(folder: Path, size: int) -> Iterator[Experiment]:
     for row in reclaim_weeks.WEEKS:
         yield _reclaims(str(row), week_of(trace, row, 4 * size or weeks.JOBS, queues=True))
     yield _trickle()
-    yield from _with_failures(f"row {WEEKS[0]}", week_of(trace, WEEKS[0], 4 * size or weeks.JOBS))
     yield from _with_failures("trainings", failure_costs.trainings(size))
     yield from _with_node_faults(folder / node_faults.TRACE, size or node_faults.DAYS)
     for row in WEEKS:
