@@ -37,8 +37,7 @@ async def by_the_binder(api, cause):
 async def by_the_scheduler(api, cause):
     events = asyncio.Queue()
     writer = GroupWriter(api, Cache(), events.put_nowait, served=(), may_write=lambda: True)
-    lost = PREEMPTOR.key if cause in FOR_A_JOB else None
-    writer.evict([EvictionRequest(JobKey("default", "g"), (VICTIM,), "why", cause, lost)])
+    writer.evict([EvictionRequest(JobKey("default", "g"), (VICTIM,), "why", cause)])
     tasks = [asyncio.create_task(writer.run())]
     await asyncio.wait_for(events.get(), 30)
     for task in tasks:
@@ -68,7 +67,7 @@ def api():
     ("evict", "cause"),
     [
         *((by_the_binder, one) for one in FOR_A_JOB),
-        *((by_the_scheduler, one) for one in EvictionCause if one is not EvictionCause.NODE_DRAINED),
+        *((by_the_scheduler, one) for one in EvictionCause if one not in {*FOR_A_JOB, EvictionCause.NODE_DRAINED}),
         (by_a_drain, EvictionCause.NODE_DRAINED),
         (by_a_forced_drain, EvictionCause.NODE_DRAINED),
     ],

@@ -68,7 +68,7 @@ class EvictedPods:
     def decided(self, gangs: Iterable[EvictionRequest]) -> None:
         """Take note of the evictions that the scheduler carries out itself."""
         for gang in gangs:
-            intent = _Intent(str(gang.cause), gang.message, gang.preemptor, wall_time() + DECIDED_SECONDS)
+            intent = _Intent(str(gang.cause), gang.message, None, wall_time() + DECIDED_SECONDS)
             self._intents |= {pod.metadata.uid: intent for pod in gang.pods}
 
     def promised(self, request: BindRequest, *, is_gone: bool = False) -> None:
