@@ -37,7 +37,7 @@ from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import PlannedNode
 from dra_scheduling.provisioning.pods_at_limits import PodsAtLimits
 from dra_scheduling.provisioning.topology.promised_domains import misplacement
-from dra_scheduling.state.unstarted_pods import Move
+from dra_scheduling.state.unstarted_pods import StartMove
 from dra_scheduling.waits import WaitKind
 
 
@@ -71,7 +71,7 @@ def changed_marks(
             yield claim, found
 
 
-def _overdue_mark(view: DisruptionView, claim: NodeClaim, move: Move, since: str) -> UnfitMark | None:
+def _overdue_mark(view: DisruptionView, claim: NodeClaim, move: StartMove, since: str) -> UnfitMark | None:
     node, doubt = view.cluster.nodes[move.node].node, view.cluster.failures.doubts.get(move.node)
     if doubt is None or is_kept(claim, node) or _is_spoken_for(view, node):
         return None

@@ -87,7 +87,7 @@ class Delete(msgspec.Struct, frozen=True, kw_only=True):
     notices: tuple[Notice, ...] = ()
 
 
-class GiveUp(msgspec.Struct, frozen=True, kw_only=True):
+class HandOver(msgspec.Struct, frozen=True, kw_only=True):
     """The step that has the scheduler remove an empty node to which it may be binding a pod, as only it knows.
 
     It closes the node and looks again, as for any empty one. `since` is RFC 3339 text, and the notice says why.
@@ -116,4 +116,4 @@ class Release(msgspec.Struct, frozen=True):
     """The step that removes the finalizer: nothing is left to be done for the NodeClaim."""
 
 
-Step = Wait | ChangeNode | ChangeStatus | ChangeType | Delete | GiveUp | Evict | Protect | Release
+Step = Wait | ChangeNode | ChangeStatus | ChangeType | Delete | HandOver | Evict | Protect | Release

@@ -38,7 +38,7 @@ from dra_scheduling.nodeclaims.karpenter_nodeclaims import (
 from dra_scheduling.nodeclaims.kept_nodes import is_kept
 from dra_scheduling.nodeclaims.lifecycle import NodeClaimSituation, SetupDeadline
 from dra_scheduling.nodeclaims.served_resources import untainted_devices, usable_slices
-from dra_scheduling.nodeclaims.steps import GiveUp, Step, Wait
+from dra_scheduling.nodeclaims.steps import HandOver, Step, Wait
 from dra_scheduling.provisioning.nodepool_limits import NODES
 from dra_scheduling.provisioning.who_provisions import machine_room
 from dra_scheduling.waits import WaitKind
@@ -79,7 +79,7 @@ class FaultyNodes:
         if not (GIVEN_UP in node.metadata.annotations or at.is_over(deadline.time)):
             return at.next_review.then(Wait(until=time_of(deadline.time)))
         unmet = Unmet(reason="", message=cause.text, awaited=WaitKind.KARPENTERS_FAULTY_NODE)
-        when_empty = GiveUp(since=at.now, notices=(deadline.notice(unmet.awaited, unmet.message),))
+        when_empty = HandOver(since=at.now, notices=(deadline.notice(unmet.awaited, unmet.message),))
         return when_empty if at.is_empty else given_up_step(at, unmet, deadline, cordons=True)
 
     def forget(self, claim: NodeClaim) -> None:

@@ -32,7 +32,7 @@ from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.state.node_failures import controller_name
 from dra_scheduling.state.node_state import NodeState
-from dra_scheduling.state.unstarted_pods import Move
+from dra_scheduling.state.unstarted_pods import StartMove
 
 OF_DEVICES = ClusterEvent.DEVICES | ClusterEvent.SLICES
 NODE_TAINTED = "NodeTainted"
@@ -72,7 +72,7 @@ def would_repeat_failure(
     return None
 
 
-def bought_in_vain(cluster: Cluster, move: Move) -> NodeClaim | None:
+def bought_in_vain(cluster: Cluster, move: StartMove) -> NodeClaim | None:
     """Return the NodeClaim that was made for a moved pod, if nothing else is on its node and it is still there."""
     state = cluster.nodes.get(move.node)
     if state is None or not is_emptied(cluster.placements.pods_on(move.node)):

@@ -63,7 +63,7 @@ class UnstartedPod(Value, frozen=True):
     """The message of its last Event."""
 
 
-class Move(Value, frozen=True):
+class StartMove(Value, frozen=True):
     """The eviction of such a pod. In a trial it has neither a `deadline` nor the time of its eviction."""
 
     pod: ObjectKey
@@ -85,7 +85,7 @@ class UnstartedPods:
 
     def __init__(self, changed: Callable[[], None] = lambda: None) -> None:
         self.overdue: dict[ObjectKey, UnstartedPod] = {}
-        self.moved: dict[str, Move] = {}
+        self.moved: dict[str, StartMove] = {}
         self._changed = changed
         self._nodes_of: dict[str, set[str]] = {}
         self._by_namespace: dict[str, dict[str, float]] = {}
@@ -95,7 +95,7 @@ class UnstartedPods:
     def __bool__(self) -> bool:
         return bool(self.overdue or self.moved)
 
-    def restore(self, overdue: Iterable[UnstartedPod], moved: Iterable[Move]) -> None:
+    def restore(self, overdue: Iterable[UnstartedPod], moved: Iterable[StartMove]) -> None:
         """Take over those of a recording."""
         self.overdue = {entry.pod: entry for entry in overdue}
         self.moved = {move.controller: move for move in moved}
@@ -116,15 +116,15 @@ class UnstartedPods:
     def add_move(self, pod: ObjectKey, now: float) -> None:
         """Take note that an overdue pod is evicted. Only a controller's first move closes a node."""
         entry = self.overdue[pod] = replace(self.overdue[pod], evicted_at=now)
-        move = Move(pod, entry.node, entry.controller, entry.deadline, now, now + REMEMBERED_SECONDS)
+        move = StartMove(pod, entry.node, entry.controller, entry.deadline, now, now + REMEMBERED_SECONDS)
         self.moved.setdefault(entry.controller, move)
         self._outdate()
 
-    def note_helped(self, move: Move) -> None:
+    def note_helped(self, move: StartMove) -> None:
         """Take note that a later pod of its controller has started on another node."""
         self.moved[move.controller] = replace(move, has_helped=True)
 
-    def set_closed_until(self, move: Move, time: float) -> None:
+    def set_closed_until(self, move: StartMove, time: float) -> None:
         """Shorten the time for which its node is closed; 0 opens it."""
         self.moved[move.controller] = replace(move, closed_until=time)
 
@@ -141,13 +141,13 @@ class UnstartedPods:
         self._update()
         return self._nodes_of.get(controller, set())
 
-    def closing(self, controller: str) -> Move | None:
+    def closing(self, controller: str) -> StartMove | None:
         """Return the move that keeps this controller's pods off a node."""
         move = self.moved.get(controller)
         return move if move is not None and move.closed_until else None
 
     @contextmanager
-    def assuming(self, move: Move) -> Iterator[None]:
+    def assuming(self, move: StartMove) -> Iterator[None]:
         """Count the move for a trial, unless its controller has one."""
         before = self.moved
         self.moved = {move.controller: move} | before
@@ -173,7 +173,7 @@ class UnstartedPods:
         if not self._is_outdated:
             return
         self._is_outdated, self._nodes_of, self._by_namespace = False, {}, {}
-        entries: tuple[Move | UnstartedPod, ...] = (*self.moved.values(), *self.overdue.values())
+        entries: tuple[StartMove | UnstartedPod, ...] = (*self.moved.values(), *self.overdue.values())
         for entry in sorted(entries, key=lambda entry: entry.deadline):
             self._nodes_of.setdefault(entry.controller, set()).add(entry.node)
             self._by_namespace.setdefault(entry.pod.namespace, {})[entry.node] = entry.deadline

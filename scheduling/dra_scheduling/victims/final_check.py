@@ -35,7 +35,7 @@ from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.planner import Planner, PlanOptions
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.node_failures import controller_name
-from dra_scheduling.state.unstarted_pods import REMEMBERED_SECONDS, Move, may_be_pulling, start_deadline
+from dra_scheduling.state.unstarted_pods import REMEMBERED_SECONDS, StartMove, may_be_pulling, start_deadline
 from dra_scheduling.victims.combined_rights import CombinedRights, overrun_grounds
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
@@ -426,7 +426,7 @@ def _doubts_of_node(cluster: Cluster, pod: Pod, now: float) -> Iterator[str]:
 def _of_next_place(cluster: Cluster, pod: Pod, plans: PlanOptions | None, now: float) -> Iterator[str]:
     """Yield an objection unless the pod's replacement would get a new node, or one where nothing like it has failed."""
     failed = tuple(failure.node for failure in cluster.failures.failed_nodes(pod))
-    move = Move(pod.key, pod.spec.node_name, controller_name(pod), closed_until=now + REMEMBERED_SECONDS)
+    move = StartMove(pod.key, pod.spec.node_name, controller_name(pod), closed_until=now + REMEMBERED_SECONDS)
     with cluster.statement() as trial, cluster.failures.unstarted.assuming(move):
         trial.evict(pod, EvictedAs.GONE)
         successor = trial.recreate(pod)
@@ -439,7 +439,7 @@ def _of_next_place(cluster: Cluster, pod: Pod, plans: PlanOptions | None, now: f
         yield "no other node has room for it" + (", and none would be launched" if plans else "")
 
 
-def _gets_new_node(cluster: Cluster, successor: Pod, move: Move, plans: PlanOptions) -> bool:
+def _gets_new_node(cluster: Cluster, successor: Pod, move: StartMove, plans: PlanOptions) -> bool:
     limits = Limits(cluster)
     if (claim := bought_in_vain(cluster, move)) and not is_kept(claim, cluster.nodes[move.node].node):
         limits = limits.without(frozenset({move.node}), frozenset({claim.name}))

@@ -32,7 +32,7 @@ from dra_scheduling.nodeclaims import (
     ChangeType,
     Delete,
     Evict,
-    GiveUp,
+    HandOver,
     Protect,
     Release,
     Step,
@@ -54,7 +54,7 @@ IRREVERSIBLE = frozenset(
 )
 """What a NodeClaim says before its node is given up or its machine is taken away."""
 TIMEOUTS = {rule.reason: awaited for awaited, rule in WAITS.items() if rule.reason}
-Write = ChangeNode | ChangeStatus | ChangeType | Delete | GiveUp | Protect | Release
+Write = ChangeNode | ChangeStatus | ChangeType | Delete | HandOver | Protect | Release
 
 _log = log("nodeclaims")
 start_at_zero(NODECLAIM_STEPS, (one.__name__ for one in get_args(Step) if one is not Wait))
@@ -116,8 +116,8 @@ class Stepper:
                     await self._writer.change_type(instance_type, step)
             case Delete():
                 await self._writer.delete(claim)
-            case GiveUp():
-                await self._writer.give_up(claim, step)
+            case HandOver():
+                await self._writer.hand_over(claim, step)
             case Protect() | Release():
                 await self._writer.hold(claim, is_held=isinstance(step, Protect))
 
@@ -171,7 +171,7 @@ def _pause_until(until: str) -> float | None:
 def is_irreversible(claim: NodeClaim, step: Step) -> bool:
     """Whether nothing makes up for the step where it was taken too early."""
     match step:
-        case Delete() | GiveUp() | Release():
+        case Delete() | HandOver() | Release():
             return True
         case ChangeType(failures=failures):
             return failures > 0

@@ -29,7 +29,7 @@ from dra_scheduling.model.crds.nodepools import NodePool, NodePoolStatus
 from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType, GiveUp
+from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType, HandOver
 from dra_scheduling.nodeclaims.conditions import READY, TERMINATION
 from dra_scheduling.nodeclaims.nodepool_status import VALID
 from dra_scheduling.wire import write_value
@@ -174,7 +174,7 @@ class StepWriter:
         """Delete the NodeClaim, unless it has changed meanwhile."""
         await delete_if_there(self._api, path_of(claim), as_seen(claim))
 
-    async def give_up(self, claim: NodeClaim, step: GiveUp) -> None:
+    async def hand_over(self, claim: NodeClaim, step: HandOver) -> None:
         """Write the decision that the node goes, unless the NodeClaim has changed meanwhile."""
         message = step.notices[0].message
         record = DecisionRecord(reason=OF_NO_USE, message=message, since=step.since, node_claims=(claim.name,))

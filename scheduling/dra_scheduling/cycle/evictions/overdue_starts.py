@@ -20,7 +20,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.node_failures import controller_name
-from dra_scheduling.state.unstarted_pods import NOT_STARTED, Move, UnstartedPod, start_deadline
+from dra_scheduling.state.unstarted_pods import NOT_STARTED, StartMove, UnstartedPod, start_deadline
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff
 from dra_scheduling.victims.final_check import NeverStarted, OwnerLosses, eviction_refusal
 from dra_scheduling.victims.settings import EvictionSettings
@@ -38,7 +38,7 @@ class OverdueState(Value, frozen=True):
     """The fields of `OverdueStarts`, and the pods in `cluster.failures`, for recordings."""
 
     overdue: tuple[UnstartedPod, ...] = ()
-    moved: tuple[Move, ...] = ()
+    moved: tuple[StartMove, ...] = ()
     next_check: float = 0.0
     due: float | None = None
     unjudged: tuple[ObjectKey, ...] = ()
