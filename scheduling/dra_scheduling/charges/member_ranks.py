@@ -5,7 +5,7 @@ network device to a gang, and the gang would have that member's run limit, grant
 """
 
 from dra_scheduling.charges.device_measure import DeviceMeasure, alternatives_of
-from dra_scheduling.extended_resources.resource_names import DeviceRank, resource_rank
+from dra_scheduling.extended_resources.resource_names import DeviceRank, device_rank, requested_names
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import DeviceResource
@@ -20,14 +20,12 @@ class MemberRanks:
 
     def of(self, pod: Pod) -> DeviceRank:
         """Return the pod's rank."""
-        rank = resource_rank(pod, self._known, self._is_gpu)
-        if rank is DeviceRank.GPU or not pod.spec.resource_claims:
-            return rank
-        has_gpu = any(self._has_gpu(key, pod) for key in claim_keys(pod).values())
-        return DeviceRank.GPU if has_gpu else DeviceRank.KNOWN_DEVICE
-
-    def _is_gpu(self, name: str) -> bool:
-        return bool(self._measure.counting(resource_name=name))
+        names = requested_names(pod)
+        if any("/" in name and self._measure.counting(resource_name=name) for name in names):
+            return DeviceRank.GPU
+        if pod.spec.resource_claims and any(self._has_gpu(key, pod) for key in claim_keys(pod).values()):
+            return DeviceRank.GPU
+        return device_rank(pod, self._known, names)
 
     def _has_gpu(self, key: ObjectKey, pod: Pod) -> bool:
         """Whether the claim holds a GPU, or could get one. Nobody allocates it for a pod that is on a node already."""

@@ -1,6 +1,5 @@
 """Which resource names are extended resources or devices, and which pods ask for them."""
 
-from collections.abc import Callable
 from enum import IntEnum
 from fnmatch import fnmatchcase
 from functools import lru_cache
@@ -92,29 +91,24 @@ class DeviceRank(IntEnum):
     """Only `MemberRanks` tells it from a known device, since that takes the pod's claims."""
 
 
-def device_rank(pod: Pod, known: tuple[str, ...] = DEVICE_RESOURCES) -> DeviceRank:
-    """Return the rank of a pod by its spec alone. A claim counts as a known device."""
-    return DeviceRank.KNOWN_DEVICE if pod.spec.resource_claims else resource_rank(pod, known)
-
-
-def resource_rank(pod: Pod, known: tuple[str, ...], is_gpu: Callable[[str], bool] | None = None) -> DeviceRank:
-    """Return the rank of a pod by the resources of its containers.
+def requested_names(pod: Pod) -> list[str]:
+    """Return the names of the resources that the pod's containers get.
 
     A limit counts only where no request is written, because a pod gets what it requests. The API server takes the
     implicit name of a class for a native resource, so it accepts a request of 0 beside any limit.
     """
-    rank = DeviceRank.NONE
-    for container in (*pod.spec.containers, *pod.spec.init_containers):
-        for name, amount in container.resources.requested.items():
-            if amount.nano:
-                if "/" in name and is_gpu and is_gpu(name):
-                    return DeviceRank.GPU
-                rank = max(rank, _rank_of_name(name, known))
-    return rank
+    containers = (*pod.spec.containers, *pod.spec.init_containers)
+    return [name for container in containers for name, amount in container.resources.requested.items() if amount.nano]
 
 
-@lru_cache(maxsize=4096)
-def _rank_of_name(name: str, known: tuple[str, ...]) -> DeviceRank:
-    if is_device_name(name, known):
+def device_rank(pod: Pod, known: tuple[str, ...] = DEVICE_RESOURCES, names: list[str] | None = None) -> DeviceRank:
+    """Return the rank of a pod by its spec alone, or by its `requested_names`. A claim counts as a known device."""
+    if pod.spec.resource_claims:
         return DeviceRank.KNOWN_DEVICE
-    return DeviceRank.OTHER_RESOURCE if is_extended_name(name) else DeviceRank.NONE
+    rank = DeviceRank.NONE
+    for name in requested_names(pod) if names is None else names:
+        if is_device_name(name, known):
+            return DeviceRank.KNOWN_DEVICE
+        if is_extended_name(name):
+            rank = DeviceRank.OTHER_RESOURCE
+    return rank
