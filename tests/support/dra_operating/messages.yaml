@@ -407,7 +407,7 @@ events:
     NodeGone, MachineDeleted: The node or its machine was deleted by something else, so the NodeClaim is deleted too.
     MachineNotFound: The provider does not know the machine, although its node is ready. Check the provider's settings.
     Unconsolidatable: The node [stays](../nodes/planning.md#find-out-why-a-node-stays), and the message says why.
-    Disrupting, Disrupted: The node is about to be removed, or is being deleted, because it is empty, underutilized, drifted or expired.
+    Disrupting, Disrupted: The node is about to be removed, or is being deleted, because it is empty, underutilized, drifted, expired or unfit.
     NodeClosed, NodeReopened: The node has expired or drifted, and [takes no new pods](../nodes/planning.md#replace-old-nodes) while it waits for its jobs, or takes them again.
     DisruptionGivenUp: The node was about to be removed, but stays after all.
     EvictionBlocked: The node cannot be drained yet, for example because of a PodDisruptionBudget.
