@@ -292,7 +292,7 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     ] = WaitKind.DRA_DRIVER.seconds
     disruption: Annotated[
         bool,
-        described("Remove nodes when empty, underutilized, drifted, expired or unfit, within disruption budgets."),
+        described("Remove nodes when empty, underutilized, drifted or expired, within disruption budgets."),
     ] = True
     disruption_interval_seconds: Annotated[
         float, duration("Look for nodes to disrupt at this interval.", 0.1, 3_600)
