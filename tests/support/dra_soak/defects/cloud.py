@@ -103,10 +103,13 @@ class SoakCloud(MachineProvider):
         self._world.after(seconds, act)
 
     def _boot(self, machine: PaidMachine, defect: Defect) -> None:
-        self._join(machine)
-        kind, seconds = defect
-        if self._plan.agent_seconds is not None and kind != KEEPS_TAINT:
-            self._after(self._plan.agent_seconds, self._run_agent, machine)
+        plan, (kind, seconds) = self._plan, defect
+        # Such an agent is done before anybody has seen its taint, whichever watch is faster.
+        is_ahead = plan.agent_seconds == 0 and plan.keeps_own_taints and kind != KEEPS_TAINT
+        is_tainted = plan.agent_seconds is not None and not is_ahead
+        self._join(machine, is_tainted=is_tainted)
+        if is_tainted and kind != KEEPS_TAINT:
+            self._after(plan.agent_seconds, self._run_agent, machine)
         if kind == DIES:
             self._after(seconds, self._die, machine)
         elif kind == REBOOTS:
@@ -135,10 +138,10 @@ class SoakCloud(MachineProvider):
             for raw in [raw for raw in stored.of("ResourceSlice").values() if raw["spec"].get("nodeName") == name]:
                 stored.delete(raw)
 
-    def _join(self, machine: PaidMachine) -> None:
+    def _join(self, machine: PaidMachine, *, is_tainted: bool) -> None:
         plan, labels = self._plan, machine.labels | {"kubernetes.io/hostname": machine.name}
         labels |= {"karpenter.sh/do-not-sync-taints": "true"} if plan.keeps_own_taints else {}
-        taints = [UNREGISTERED, *[STARTUP_TAINT] * (plan.agent_seconds is not None)]
+        taints = [UNREGISTERED, *[STARTUP_TAINT] * is_tainted]
         spec = {"providerID": machine.shown.provider_id, "taints": taints}
         status = {
             "allocatable": MACHINE_SIZE | {"pods": "110"},
