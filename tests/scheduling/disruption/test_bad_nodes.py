@@ -27,7 +27,7 @@ from dra_scheduling.inventory.nominations import NOMINATED_PODS
 from dra_scheduling.inventory.replacements import DISRUPTION, UNFIT
 from dra_scheduling.model.crds.instancetypes import InstanceTypeStatus
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.nodeclaims.unfit_mark import UnfitKind, unfit_mark
 
 ONE_AT_A_TIME = {"budgets": [{"nodes": "1"}]}
@@ -139,6 +139,12 @@ def test_a_tainted_new_node_is_marked_once_and_left_to_the_role_that_counts_fail
     assert (marks(fleet), going(fleet)) == ({}, [])
 
 
+def give_up(fleet: Fleet, node: str) -> None:
+    claim = fleet.claim_of(node)
+    record = DecisionRecord(reason=OF_NO_USE, message="it is broken", since=NOW, node_claims=(claim.name,))
+    fleet.cluster.apply(annotated(claim, {DISRUPTION: record.text}))
+
+
 @pytest.mark.parametrize("removes_nodes", [True, False])
 @pytest.mark.parametrize(
     ("is_closed", "pod", "expected"),
@@ -149,9 +155,7 @@ def test_a_node_that_was_given_up_is_closed_and_goes_only_if_no_pod_has_come(
 ) -> None:
     fleet = Fleet()
     fleet.node("a", taints=[{"key": "karpenter.sh/disrupted", "effect": "NoSchedule"}] * is_closed)
-    claim = fleet.claim_of("a")
-    record = DecisionRecord(reason=OF_NO_USE, message="it is broken", since=NOW, node_claims=(claim.name,))
-    fleet.cluster.apply(annotated(claim, {DISRUPTION: record.text}))
+    give_up(fleet, "a")
     if pod:
         fleet.pod("late", "a" if pod == "bound" else "", spec={"tolerations": [{"operator": "Exists"}]})
     if pod == "being bound":
@@ -164,6 +168,17 @@ def test_a_node_that_was_given_up_is_closed_and_goes_only_if_no_pod_has_come(
     disruptor.written(frozenset())
 
     assert list(map(type, disruptor.steps(seconds_of(NOW) + 1, is_quiet=False))) == expected
+
+
+@pytest.mark.parametrize("removes_nodes", [True, False])
+def test_a_node_that_was_given_up_stays_while_it_is_in_another_shard_than_its_nodeclaim(*, removes_nodes: bool) -> None:
+    fleet = Fleet()
+    fleet.node("a")
+    give_up(fleet, "a")
+    fleet.cluster.remove(Node, ObjectKey("", "a"))
+    disruptor = Disruptor(fleet.cluster, 10.0, deadlines=NO_DEADLINES, reporter=SILENT, removes_nodes=removes_nodes)
+
+    assert disruptor.steps(seconds_of(NOW), is_quiet=False) == ()
 
 
 def test_a_node_in_another_zone_than_promised_is_marked_only_for_a_pod_that_minds() -> None:
