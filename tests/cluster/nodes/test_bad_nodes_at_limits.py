@@ -134,6 +134,23 @@ def test_a_pod_that_is_bound_while_its_node_is_given_up_stays(scene: Scene, prox
     assert scene.api.get(NODES, bad)["spec"]["taints"] == TAINTED["spec"]["taints"]
 
 
+def test_a_node_that_is_protected_while_it_is_given_up_stays(scene: Scene, proxy: Proxy) -> None:
+    _, bad = used_node(scene)
+    scene.api.patch(path_of(NODES, bad), TAINTED)
+    delete_pod(scene, "first")
+    hold = Hold()
+    proxy.disturb(Match(path=f"/nodeclaims/{bad}", body='preconditions|/disruption"'), hold.before())
+    scene.pod("second", scene.wants("gpu", 2))
+    hold.reached(120)
+    scene.api.patch(path_of(NODES, bad), {"metadata": {"annotations": {"karpenter.sh/do-not-disrupt": "true"}}})
+
+    hold.release()
+    clock().sleep(30)
+
+    assert scene.nodes() == [bad]
+    scene.world.told(bad, "DisruptionGivenUp", "somebody has asked that it stays")
+
+
 @pytest.mark.parametrize(("gpus", "gone"), [((2,), 1), ((1, 1), 1), ((2, 1), 2), ((2, 2), 2)], ids=str)
 def test_only_as_many_broken_nodes_go_as_the_waiting_pods_need(scene: Scene, gpus: tuple[int, ...], gone: int) -> None:
     scene.open_pool(limits={"nodes": 3})
