@@ -210,9 +210,9 @@ spec:
         !variables.isPod || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') ==
         (oldObject == null ? '' : oldObject.metadata.?annotations['dra-scheduler.dev/guest'].orValue(''))
     # They come with the Binding, which is no update of the pod.
-    - message: only the scheduler writes the annotations dra-scheduler.dev/granted, dra-scheduler.dev/queue, dra-scheduler.dev/max-run-time, dra-scheduler.dev/labelled-elsewhere, dra-scheduler.dev/node-elsewhere
+    - message: only the scheduler writes the annotations dra-scheduler.dev/granted, dra-scheduler.dev/queue, dra-scheduler.dev/max-run-time, dra-scheduler.dev/labelled-elsewhere
       expression: >-
-        !variables.isPod || ["dra-scheduler.dev/granted","dra-scheduler.dev/queue","dra-scheduler.dev/max-run-time","dra-scheduler.dev/labelled-elsewhere","dra-scheduler.dev/node-elsewhere"].all(key,
+        !variables.isPod || ["dra-scheduler.dev/granted","dra-scheduler.dev/queue","dra-scheduler.dev/max-run-time","dra-scheduler.dev/labelled-elsewhere"].all(key,
         object.metadata.?annotations[key] == (oldObject == null ? optional.none() : oldObject.metadata.?annotations[key])) ||
         variables.isAdministrator
     - message: a running pod cannot change its group (pod-group-name, scheduling.k8s.io/group-name, scheduling.x-k8s.io/pod-group, kueue.x-k8s.io/podset)

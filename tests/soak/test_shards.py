@@ -183,7 +183,7 @@ def test_a_node_that_changes_its_shard_keeps_its_gang_with_room_and_devices(rest
 
 @pytest.mark.parametrize("is_down", [False, True], ids=["watching", "at a takeover"])
 @pytest.mark.parametrize("is_deleted", [False, True], ids=["moved", "deleted"])
-def test_only_a_deleted_node_has_victims_evicted_for_the_replacement_of_its_member(is_deleted, is_down) -> None:
+def test_nobody_is_evicted_when_the_node_of_a_member_leaves(is_deleted, is_down) -> None:
     async def story(site):
         site.add_node("a2", "a", gpus=2)
         add_group(site, "gang", "a", 2, priorityClassName="high")
@@ -204,7 +204,7 @@ def test_only_a_deleted_node_has_victims_evicted_for_the_replacement_of_its_memb
         if is_down:
             site.replicas["a"].start()
         await sleep(30)
-        assert site.places() == {"g0": "a", "g1": "a2", "batch": "evicted" if is_deleted else "a3"}
+        assert site.places() == {"g0": "a", "g1": "a2", "batch": "a3"}
 
     site_of().run(story)
 

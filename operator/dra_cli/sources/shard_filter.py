@@ -21,6 +21,8 @@ class ShardFilter:
 
     def __init__(self, shard: Shard, scheduler_names: frozenset[str]) -> None:
         self.scope = ShardScope(shard, scheduler_names)
+        self.nodes_elsewhere: set[str] = set()
+        """The nodes of other shards."""
         self._followed: dict[tuple[Kind, ObjectKey], KubernetesObject] = {}
         self._dependents: dict[str, set[ObjectKey]] = {}
         """The pods that have named a group, an owner, a queue or a node."""
@@ -33,8 +35,11 @@ class ShardFilter:
         if isinstance(value, Pod):
             for name in filter(None, (*speakers_of(value), kept_queue(value), value.spec.node_name)):
                 self._dependents.setdefault(name, set()).add(key)
-        changed = self._follow(kind, key, value) | (self._follow_node(key.name, value) if kind is Node else set())
-        names = {name for one in changed for name in self._dependents.get(one, ())}
+        elif isinstance(value, Node) and not self.scope.shard.has(value.metadata.labels):
+            self.nodes_elsewhere.add(key.name)
+        elif kind is Node:
+            self.nodes_elsewhere.discard(key.name)
+        names = {name for changed in self._follow(kind, key, value) for name in self._dependents.get(changed, ())}
         yield from [(Pod, name, self.scope.seen(pods[name])) for name in sorted(names) if name in pods]
 
     def _follow(self, kind: Kind, key: ObjectKey, value: KubernetesObject | None) -> set[str]:
@@ -44,13 +49,6 @@ class ShardFilter:
         if value is not None:
             self._followed[kind, key] = value
         return self.scope.follow(last, is_gone=value is None)
-
-    def _follow_node(self, name: str, node: KubernetesObject | None) -> set[str]:
-        is_elsewhere = node is not None and not self.scope.shard.has(node.metadata.labels)
-        if is_elsewhere == (name in self.scope.nodes_elsewhere):
-            return set()
-        self.scope.nodes_elsewhere ^= {name}
-        return {name}
 
 
 def shards_among(nodes: Iterable[Node], label: str) -> list[str]:

@@ -2,7 +2,7 @@
 
 Two rules make that safe. A node, slice or Queue is passed on only when everything that takes its room, devices or quota
 has been. And a pod, claim or slice that was passed on stays until it is deleted, so the scheduler never takes a change
-of labels for a deletion. A node does leave with its label, so its pods are first marked as running elsewhere.
+of labels for a deletion. A node does leave with its label.
 """
 
 from collections.abc import Coroutine, Sequence
@@ -17,7 +17,6 @@ from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
 from dra_operator.watch import shard_needs
-from dra_operator.watch.absent_nodes import AbsentNodes
 from dra_operator.watch.cache import Cache, Novelty, raw_key, version
 from dra_operator.watch.intake import BadInput, CacheListener, Intake, Raw
 from dra_operator.watch.inverted_index import InvertedIndex
@@ -70,7 +69,7 @@ class ShardIntake(Intake):
         self._api, self._scope = api, scope
         self._left_out = LeftOut()
         self._nodes, self._pools, self._members = InvertedIndex[str](), InvertedIndex[str](), InvertedIndex[str]()
-        """The shard's nodes and slices by place, withheld or not, and its pods by group, controller and node."""
+        """The shard's nodes and slices by place, withheld or not, and its pods by group and controller."""
         self._queues = InvertedIndex[str]()
         self._by_node = InvertedIndex[str]()
         """The bound pods of the default queue, whichever shard they are shown in."""
@@ -81,7 +80,6 @@ class ShardIntake(Intake):
         self._new_places: set[str] = set()
         self._wanted: set[Named] = set()
         self._fetches = WorkQueue[Named]("shard")
-        self._absent = AbsentNodes(api, scope.nodes_elsewhere, self._judge_pods_on)
         self._under_way: dict[Kind, dict[str, int]] = {kind: {} for kind in self._needs.rules}
         """By UID, the version of the last event that Kopf has been given and has not delivered."""
         for kind in (one.kind for one in watches.resources):
@@ -93,7 +91,7 @@ class ShardIntake(Intake):
 
     def jobs(self) -> list[Coroutine[None, None, None]]:
         """Return what is to run until it is cancelled."""
-        return [job for _ in range(FETCHERS) for job in (self._fetches.work(self._fetch), self._absent.job())]
+        return [self._fetches.work(self._fetch) for _ in range(FETCHERS)]
 
     def set_led_shards(self, shards: frozenset[str] | None) -> None:
         """Take in the pending pods of all other shards than these; with None, of no other shard."""
@@ -186,9 +184,6 @@ class ShardIntake(Intake):
             # First, since the pods of a group are scheduled once it exists.
             self._follow(value)
         seen = self._scope.seen(value)
-        if isinstance(seen, Pod) and (node := self._node_of(seen)) and not self._cache.get(Node, ObjectKey("", node)):
-            self._absent.add(node)
-            seen = self._scope.seen(value)
         if seen is None:
             self._forget(kind, key, (known or value).metadata.uid)
             self._unseen[name] = value.metadata.uid
@@ -204,21 +199,7 @@ class ShardIntake(Intake):
         if isinstance(value, Queue):
             # Not earlier: while it is withheld, its pods would count as those of a deleted queue.
             self._follow(value)
-        novelty = super()._keep(value, event)
-        if isinstance(value, Node):
-            self._absent.discard(value.name)
-        return novelty
-
-    def _node_of(self, pod: Pod) -> str:
-        """Return the node of a pod that is shown as the shard's own; empty for other pods."""
-        return pod.spec.node_name if self._scope.schedules(pod.spec.scheduler_name) else ""
-
-    def _has_pods_on(self, node: str) -> bool:
-        return self._members.has(shard_needs.node_place(node))
-
-    def _judge_pods_on(self, node: str) -> None:
-        for pod in self._cache.get_all(Pod, self._members.keys_with(shard_needs.node_place(node))):
-            self._keep(pod, None)
+        return super()._keep(value, event)
 
     def _drop(self, kind: Kind, key: ObjectKey, uid: str) -> None:
         self._left_out.forget(kind, key, uid)
@@ -240,10 +221,6 @@ class ShardIntake(Intake):
             indexes[kind].set(key, ())
         if kind is Pod:
             self._by_node.set(key, ())
-        if kind is Node and self._has_pods_on(key.name):
-            self._absent.add(key.name)
-        elif isinstance(known, Pod) and not self._has_pods_on(known.spec.node_name):
-            self._absent.discard(known.spec.node_name)
         super()._drop(kind, key, uid)
 
     def _is_incomplete(self, value: KubernetesObject) -> bool:
@@ -280,8 +257,7 @@ class ShardIntake(Intake):
         """Fetch the claims and the BindRequest of a pod, and the pod of a BindRequest, if they came first."""
         companions: list[Named] = []
         if isinstance(value, Pod):
-            places = [shard_needs.node_place(node)] if (node := self._node_of(value)) else []
-            self._members.set(value.key, (*speakers_of(value), *places))
+            self._members.set(value.key, speakers_of(value))
             self._by_node.set(value.key, (value.spec.node_name,) if kept_queue(value) == DEFAULT_QUEUE else ())
             special = value.status.extended_resource_claim_status
             names = [ObjectKey(value.key.namespace, special.resource_claim_name)] if special is not None else []

@@ -19,8 +19,6 @@ WRITER_LABEL = "dra-scheduler.dev/shard"
 """On a HoldSet, the shard that wrote it."""
 OWN_USAGE, INHERITED = "dra-scheduler.dev/own-usage", "dra-scheduler.dev/inherited"
 """Annotations that exist only in memory: on the shard's QueueUsage, and on a HoldSet that another shard wrote."""
-NODE_ELSEWHERE = "dra-scheduler.dev/node-elsewhere"
-"""In memory, the annotation of a pod whose node the shard does not see, and does not know to be deleted."""
 LABELLED_ELSEWHERE = "dra-scheduler.dev/labelled-elsewhere"
 """In memory, the annotation of a pod that is the shard's only by its Queue. The new pods of its job are another's."""
 BY_LABEL = (Node, NodeClaim)

@@ -103,7 +103,7 @@ def _selected(snapshot: Snapshot) -> list[DeviceEntry]:
     nodes = device_report(snapshot).nodes.values()
     entries = sorted((one for node in nodes for one in node.entries), key=lambda one: one[:4])
     if snapshot.shard is not None:
-        entries = [one for one in entries if one.node not in snapshot.shard.scope.nodes_elsewhere]
+        entries = [one for one in entries if one.node not in snapshot.shard.nodes_elsewhere]
     if arguments.name:
         node, known = bare_name(arguments.name, "Node"), {*cluster.nodes, *(one.node for one in entries)} - {""}
         if node not in known:

@@ -49,7 +49,7 @@ def _of_its_nodes(snapshot: Snapshot) -> list[KubernetesObject]:
     if snapshot.shard is None:
         return snapshot.objects
     ours = {pod.spec.node_name for pod in snapshot.of(Pod) if pod.spec.scheduler_name in snapshot.scheduler_names}
-    foreign, slices = snapshot.shard.scope.nodes_elsewhere - ours, snapshot.of(ResourceSlice)
+    foreign, slices = snapshot.shard.nodes_elsewhere - ours, snapshot.of(ResourceSlice)
     pools = {(one.spec.driver, one.spec.pool.name) for one in slices if one.spec.node_name not in foreign}
     return [
         one

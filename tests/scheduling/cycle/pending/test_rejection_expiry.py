@@ -166,7 +166,7 @@ def test_an_equal_pod_of_another_controller_does_not_wait_behind_one_that_avoids
     assert world.placed == {"second": "bad"}
 
 
-def test_the_places_that_are_held_for_rejected_members_move_to_another_node():
+def test_the_places_that_are_held_for_rejected_members_are_given_up_with_their_node():
     member = MEMBER | {"by": "plugin"}
     pods = {name: member | {"runs": "bad"} for name in "abc"} | {"d": member | {"runs": "good"}}
     world = world_of(more={"pods": pods, "groups": {"g": {"min": 4}}}, bad=3, good=8)
@@ -178,7 +178,7 @@ def test_the_places_that_are_held_for_rejected_members_move_to_another_node():
     rejects(world, "c", **member)
     world.step(1)
 
-    assert [one.node for one in world.cluster.holds] == ["good"] * 3
+    assert not list(world.cluster.holds)
     world.adds(*"xyz", by="plugin")
     assert (world.step(5), world.placed) == ([], dict.fromkeys("xyz", "good"))
 
