@@ -12,6 +12,7 @@ from dra_cli.manifests.syntax_errors import BrokenTextError
 
 STANDARD_INPUT = "-"
 CHUNK = 2**16
+GZIP = b"\x1f\x8b"
 
 
 def text_of(file: str) -> str:
@@ -21,6 +22,8 @@ def text_of(file: str) -> str:
     except BrokenTextError:
         raise
     except UnicodeDecodeError as error:
+        if error.object.startswith(GZIP):
+            raise BrokenTextError("-", "expected text, got gzip: unpack it, or name a file that ends in .gz") from error
         line = error.object.count(b"\n", 0, error.start) + 1
         message = f"expected text in UTF-8, got the byte {error.object[error.start]:#x}: save the file as UTF-8"
         raise BrokenTextError(f"line {line}", message) from error

@@ -110,6 +110,8 @@ def test_a_file_named_gz_is_unpacked(tmp_path: Path) -> None:
     assert names(str(file)) == ["a"]
     file.write_bytes(packed[:-9])
     assert "expected a file that can be read: Compressed file ended" in problems(str(file))[0]
+    (file := tmp_path / "dump").write_bytes(packed)
+    assert "got gzip: unpack it" in problems(str(file))[0]
 
 
 @pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-32"])

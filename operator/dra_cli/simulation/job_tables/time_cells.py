@@ -22,11 +22,11 @@ _A_DURATION = "a duration such as 5400, 1:30:00 or 1h30m"
 _MINUTE, _HOUR, _DAY = 60, 3_600, 86_400
 
 DATE_ORDERS = {"dmy": "the day", "mdy": "the month"}
-_NAMED = ("%d %b %Y", "%d %B %Y", "%b %d %Y", "%B %d %Y", "%d-%b-%Y", "%d-%b-%y", "%d %b %y")
+_NAMED = ("%d %b %Y", "%d %B %Y", "%b %d %Y", "%B %d %Y", "%d-%b-%Y", "%d-%b-%y", "%d %b %y", "%d/%b/%Y", "%d/%b/%y")
 _DAY_FORMS = {
-    "": ("%Y-%m-%d", "%Y/%m/%d", "%Y.%m.%d", *_NAMED, *(f"%a {form}" for form in _NAMED)),
+    "": ("%Y-%m-%d", "%Y/%m/%d", "%Y.%m.%d", *_NAMED, *(f"{day} {form}" for day in ("%a", "%A") for form in _NAMED)),
     # No country puts the month first between dots.
-    "dmy": ("%d/%m/%Y", "%d/%m/%y", "%d-%m-%Y", "%d.%m.%Y", "%d.%m.%y"),
+    "dmy": ("%d/%m/%Y", "%d/%m/%y", "%d-%m-%Y", "%d.%m.%Y", "%d.%m.%y", "%d. %m. %Y"),
     "mdy": ("%m/%d/%Y", "%m/%d/%y", "%m-%d-%Y"),
 }
 """By the order of day and month that they need."""
@@ -34,6 +34,7 @@ _CLOCK = re.compile(
     r"(?:^|[T ])(?P<hour>[01]?[0-9]|2[0-3])(?P<rest>:[0-9]{2}(?::[0-9.]+)?) ?(?P<half>[AP]M)? ?(?P<utc>Z|UTC|GMT)?"
     r"(?:(?P<offset>[+-][0-9:]+)(?: [A-Z]{3,5}$)?)?"
 )
+_COMMA_IN_SECONDS = re.compile(r"(?<=:[0-9]{2}:[0-9]{2}),(?=[0-9])")
 _COMPACT = re.compile(r"[0-9]{8}T[0-9]{4}")
 _LIKE_A_DATE = re.compile(r"(?i)[0-9]([-/.])[0-9]{1,2}\1|[0-9][:T][0-9]|jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec")
 _A_TIME = "a date that exists, in one cell with its time, such as 2026-03-14 08:00:00 or 2026-03-14T08:00+01:00"
@@ -121,7 +122,7 @@ def is_date(text: str) -> bool:
 
 
 def _split(text: str) -> tuple[str, re.Match[str] | None]:
-    upper = text.upper().replace(",", " ")
+    upper = _COMMA_IN_SECONDS.sub(".", text.upper()).replace(",", " ").replace("SEPT ", "SEP ")
     return " ".join(_CLOCK.sub(" ", upper, count=1).split()), _CLOCK.search(upper)
 
 

@@ -90,6 +90,10 @@ def test_a_table_means_the_same_however_it_was_saved(read, content):
         "14 Mar 2026 08:00:00",
         "Sat Mar 14 08:00:00 UTC 2026",
         "Sat, 14 Mar 2026 08:00:00 GMT",
+        "Saturday, March 14, 2026 8:00 AM",
+        "2026-03-14 08:00:00,000",
+        "14. 3. 2026 8:00",
+        "14/Mar/26 8:00 AM",
         "1773475200",
     ],
 )
@@ -239,6 +243,10 @@ def test_rows_that_disagree_and_broken_tables_are_refused_once(refusals, content
     (line,) = refusals(content, **flags)
 
     assert line.startswith(said)
+
+
+def test_september_may_have_four_letters(read):
+    assert read(column("submit", "14 Sept 2026")).rows == read(column("submit", "14 September 2026")).rows
 
 
 def test_a_job_with_a_date_may_be_named_like_a_total(read):
