@@ -36,7 +36,7 @@ def snippet(page: str, word: str) -> Json:
 
 
 def run(objects: list[Json], *words: str) -> Json:
-    ended = dra(*words, "-f", "-", text=yaml.safe_dump_all(objects))
+    ended = dra(*words, "-f", "-", text=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
     assert ended.code == 0, ended.err
     return json.loads(ended.out)
 

@@ -41,6 +41,7 @@ _NEEDED = {
 _STEP = re.compile(r"[0-9][0-9_+]*\.")
 _SACCT_ROW = re.compile(r"[0-9][0-9_+]*\|.*[0-9]T[0-9]{2}:")
 _SACCT_HEADER = re.compile(r'(?=.*(?:JobID|TRES))\w+([^\w\s"]{1,8})\w+(?:\1\w+)+\1?')
+_TIME_OF_DAY = re.compile(r"(?i)[0-9]{1,2}:[0-9:.]+ ?(?:[AP]M)?")
 _WAIT = re.compile(r"-?[0-9][0-9.,]*(?:e[+-]?[0-9]+)?|(?:[0-9]+(?:-| days?,? ))?[0-9]+:[0-9:.]+")
 NOTHING = frozenset({"", "-", "n/a", "na", "nan", "nat", "null", "none", "unknown"})
 _SAMPLE_ROWS = 100
@@ -92,6 +93,7 @@ class JobSheet:
             self.columns.pop(JobField.ELIGIBLE, None)
         self._read = {column.position for column in self.columns.values()}
         self._width = 1 + max(self._read)
+        self._refuse_split_time(below)
         self.with_holdings: list[tuple[SheetRow, object]] = []
         """Each row that lists holdings, with the key of its job. Unlike the other cells, all of these count."""
         self.last_rows: dict[object, SheetRow] = {}
@@ -125,6 +127,14 @@ class JobSheet:
         )
         titles = ["" if at == column.position else title for at, title in enumerate(self._titles)]
         self.columns = _columns_of(titles, line, self._given)
+
+    def _refuse_split_time(self, sample: Sequence[tuple[int, list[str]]]) -> None:
+        """A date whose time of day is in the next column would count as midnight."""
+        at = self.columns[JobField.SUBMIT].position
+        for line, cells in () if at + 1 in self._read else sample:
+            day, clock = [*cells[at : at + 2], "", ""][:2]
+            if is_date(day) and ":" not in day and _TIME_OF_DAY.fullmatch(clock):
+                raise BrokenTextError(f"line {line}", "expected a date in one cell with its time: join the two columns")
 
     def _rows_of(self, records: Iterator[tuple[int, list[str]]]) -> list[SheetRow]:
         rows = self.last_rows

@@ -66,6 +66,17 @@ def column(title, *cells):
     return "".join(";".join(row) + "\n" for row in ((title, *others), *((cell, *others.values()) for cell in cells)))
 
 
+@pytest.mark.parametrize("cells", ["2026-03-14,08:30", "14.03.2026,8:30:00", "3/14/2026,8:30 PM"])
+def test_a_time_of_day_beside_its_date_is_not_dropped(refusals, cells):
+    (problem,) = refusals(f"Submit Date,Time,duration_s,gpus\n{cells},60,1\n")
+
+    assert problem == "line 2: expected a date in one cell with its time: join the two columns"
+
+
+def test_a_duration_may_follow_a_bare_date(read):
+    assert [row.duration for row in read("submit,duration,gpus\n2026-03-14,1:30:00,1\n").rows] == [5400]
+
+
 @pytest.mark.parametrize("content", SAVED.values(), ids=SAVED)
 def test_a_table_means_the_same_however_it_was_saved(read, content):
     assert [(row.name, row.submit, row.duration, row.gpus, row.queue) for row in read(content).rows] == JOBS
