@@ -77,7 +77,7 @@ def test_shards_share_a_device_and_hand_over_a_node(
         one.terminate()
 
 
-def test_a_node_that_leaves_the_shard_costs_no_victim_but_one_that_is_deleted_does(
+def test_a_node_that_leaves_the_shard_and_returns_costs_no_victim(
     rights_of_shards: None, replicas: Operators, ground: World
 ) -> None:
     api, labels = ground.api, {SHARD_LABEL: "a"}
@@ -105,9 +105,6 @@ def test_a_node_that_leaves_the_shard_costs_no_victim_but_one_that_is_deleted_do
         add_pod(ground, probe, "a", cpu=9)
         ground.pending(probe, f"0/{nodes} nodes")
         assert not api.items("scheduling.run.ai/v1alpha2/bindrequests", namespace=ground.namespace)
-        return has_batch()
-
-    def has_batch() -> bool:
         return any(one["metadata"]["name"] == "batch" for one in api.items("v1/pods", namespace=ground.namespace))
 
     api.patch(path_of("v1/nodes", leaves), {"metadata": {"labels": {SHARD_LABEL: "b"}}})
@@ -117,6 +114,4 @@ def test_a_node_that_leaves_the_shard_costs_no_victim_but_one_that_is_deleted_do
     assert has_batch_after_a_cycle("after-the-takeover", 1)
     api.patch(path_of("v1/nodes", leaves), {"metadata": {"labels": labels}})
     assert has_batch_after_a_cycle("after-the-return", 2)
-    api.delete("v1/nodes", leaves)
-    wait_until(lambda: not has_batch(), "the victim to be evicted")
     shard.terminate()

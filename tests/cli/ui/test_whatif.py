@@ -377,7 +377,7 @@ OWNED["metadata"]["uid"] = "taken"
 COPY = pod("copy") | {"metadata": {"name": "copy", "uid": "taken"}}
 WRONG = {
     "comments": ("# nothing\n", "input", "-", "at least one object"),
-    "syntax": ("kind: [Pod\n", "document 1", "line 2", "in a list"),
+    "syntax": ("kind: [Pod\n", "document 1", "line 2", "expected valid YAML"),
     "type": (text_of(pod("new", priority="high")), "Pod default/new", "$.spec.priority", "expected"),
     "bomb": (BOMB, "document 1", "line", "aliases"),
     "depth": ("[" * 100_000, "document 1", "", "nest"),

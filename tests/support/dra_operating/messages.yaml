@@ -514,7 +514,7 @@ conditions:
     Consolidatable:
       Consolidatable: No pod has come or gone for its NodePool's `consolidateAfter`, so the node may be consolidated.
     DisruptionReason:
-      Empty, Underutilized, Drifted, Expired: Why the node is being removed.
+      Empty, Underutilized, Drifted, Expired, Unfit: Why the node is being removed.
     Drained:
       Draining, Drained, TerminationGracePeriodElapsed: Its pods are being evicted, are gone, or were still there when the node's grace period ended.
   NodePool:
