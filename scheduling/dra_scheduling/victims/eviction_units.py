@@ -244,7 +244,11 @@ def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tupl
     unbound = Counter({name: count for name in leaves if (count := occupants.being_bound.get((job.key, name)))})
     has_holds = occupants.cluster.holds.has_for(job.key)
     held = {one for pods in leaves.values() for one in pods if one.hold} if has_holds else set()
-    for one in members if may_have_surplus(occupants, members[0]) and job.root.is_satisfied(counts) else ():
+    if not may_have_surplus(occupants, members[0]):
+        return
+    # A gang that awaits a replacement can spare what it will not need, even if no place is held for that member.
+    is_short = not job.root.is_satisfied(counts)
+    for one in members if not is_short or occupants.cluster.repairs.is_under_repair(job) else ():
         broken = _broken_by(job.root, counts, one.leaf)
         if one in gone or broken is job.root or (broken is None and _is_of_minimum(one, leaves[one.leaf], gone)):
             continue
@@ -253,7 +257,7 @@ def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tupl
             continue
         if unbound and _relies_on_binds(job.root, Counter(counts), together - gone, unbound):
             continue
-        if held and _relies_on_holds(job.root, Counter(counts), together - gone, held - gone):
+        if (held or is_short) and _relies_on_holds(job.root, Counter(counts), together - gone, held - gone):
             continue
         for other in together - gone:
             counts[other.leaf] -= 1
