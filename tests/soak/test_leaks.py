@@ -70,7 +70,7 @@ def test_nothing_grows_with_the_tenants_that_have_gone(monkeypatch) -> None:
 
     for replica, (first, second, third) in counts.items():
         assert not replica.failures
-        assert {"Commitments.pods", "Cache._objects", "metric dra_scheduler_job_wait_seconds"} <= set(first)
+        assert {"Commitments.pods", "Cache._objects", "metric dra_scheduler_api_requests"} <= set(first)
         growth = (second - first) & (third - second)
         assert {name: more for name, more in growth.items() if name not in BOUNDED and more >= TENANTS / 2} == {}
 

@@ -65,7 +65,12 @@ class JobOrder:
             self._serving = None
         self._positions, self._refused_early = JobPositions(self._cluster, self._queue.arrival_or_zero), {}
         self._early_refusals = 0
-        self._steady.clear()
+        try:
+            yield from self._in_order(now, decided)
+        finally:
+            self._steady.clear()
+
+    def _in_order(self, now: float, decided: Container[str]) -> Iterator[Pod]:
         self._sort_in(now)
         for sort_key, uid in self._heads_in_order(decided):
             entry = self._queue[uid]
