@@ -60,7 +60,7 @@ test: sync ## run the quick tests of every package, a few on a real API server, 
 test-all: announce-build sync ## run test-unit and test-server (FULL=1: also further seeds; PYTEST_ARGS="tests/binder -k undo")
 	@$(TEST) $(PYTEST_ARGS)
 
-test-rest: announce-build sync ## run what is left of test-all after make test
+test-rest: announce-build sync ## run what is left of test-all after make test, but for the tests that are marked long
 	@$(TEST) --tier rest $(PYTEST_ARGS)
 
 test-unit: sync ## run the tests that need neither an API server nor Go, on all cores

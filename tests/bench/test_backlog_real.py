@@ -10,6 +10,8 @@ from dra_cluster.mirror import PODS
 from dra_controlplane.installation import BASE, install
 from dra_controlplane.server import ControlPlane
 
+pytestmark = pytest.mark.long
+
 
 def test_a_late_call_keeps_its_turn_and_the_time_at_which_it_was_due() -> None:
     loop, seen = RealLoop(), []

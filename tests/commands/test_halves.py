@@ -67,6 +67,16 @@ def test_the_last_line_and_the_status_give_the_verdict(run: Run, capsys, codes, 
     assert (status == 0) == (verdict == "PASSED")
 
 
+@pytest.mark.parametrize(("tier", "leaves_out"), [("rest", True), (None, False)])
+def test_only_a_run_without_a_tier_has_the_long_tests(run: Run, monkeypatch, tier, leaves_out) -> None:
+    seen = []
+    monkeypatch.setattr(halves, "_pytest", lambda *words, **_: seen.append("not long" in words) or PASSED)
+
+    halves.run_halves(["unit", "server"], "3", [], tier)
+
+    assert set(seen) == {leaves_out}
+
+
 @pytest.mark.parametrize(("error", "status"), [(ControlPlaneError("no space"), 1), (KeyboardInterrupt(), 130)])
 def test_a_build_that_does_not_finish_ends_the_run(run: Run, error: BaseException, status: int) -> None:
     run.build_error = error

@@ -20,7 +20,7 @@ SWITCHES = ("KEEP", "EMPTY", "JOBSET", "KUEUE")
 ENVIRONMENT = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path), **dict.fromkeys(SWITCHES, "")}
 COMMAND = [sys.executable, "-m", "dra_demo"]
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.long, pytest.mark.controlplane, pytest.mark.timeout(600)]
 
 
 def folder_in(output: str) -> Path:

@@ -91,6 +91,7 @@ def devices_page(place: str) -> bytes | None:
     return None if b"as soon as the objects are read" in text else text
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("no_programs")
 def test_in_a_terminal_the_tour_in_memory_ends_with_the_web_view(monkeypatch: pytest.MonkeyPatch) -> None:
     # Plain lines, without the pauses for reading.

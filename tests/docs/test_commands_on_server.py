@@ -26,6 +26,7 @@ from dra_operator.settings import SETTINGS, Settings
 from dra_tools.programs import program
 
 pytestmark = [
+    pytest.mark.long,
     pytest.mark.controlplane,
     pytest.mark.timeout(600),
     pytest.mark.skipif(not is_at_least("1.37"), reason="the manual shows the APIs of Kubernetes 1.37"),

@@ -23,7 +23,7 @@ from dra_tools.programs import program
 
 PAGE = "docs/start/tutorial.md"
 REQUESTS = "scheduling.run.ai/v1alpha2/bindrequests"
-pytestmark = [pytest.mark.controlplane, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.long, pytest.mark.controlplane, pytest.mark.timeout(900)]
 # On an older server, the commands and the operator warn of what it lacks.
 IS_OLD = not is_at_least("1.36")
 FINE = {"ok", "note", "debug", "info", *["warning"] * IS_OLD}

@@ -45,6 +45,7 @@ def test_the_promise_holds_in_a_sample_in_which_many_jobs_are_owed_a_start():
     assert counts[OWED] >= len(SAMPLE) // 2
 
 
+@pytest.mark.long
 @pytest.mark.slow
 @pytest.mark.parametrize("name", KEPT)
 def test_the_promise_holds_in_a_world_that_once_failed(name):

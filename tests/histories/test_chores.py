@@ -16,6 +16,8 @@ from dra_scheduling.jobs.job_names import job_name
 from dra_scheduling.jobs.members.membership import group_key
 from dra_scheduling.model.base import OwnerReference
 
+pytestmark = pytest.mark.long
+
 FINDINGS = {
     "false-record": ("cause", "(Reclaim), though it is within its quota"),
     "gang-for-a-service": ("missing", "stops its gang"),

@@ -14,6 +14,8 @@ from dra_histories.plans import TRAIN, Plan, Step, Wish
 from dra_histories.play import play
 from dra_histories.wording import LONGEST, check_text
 
+pytestmark = pytest.mark.long
+
 NODES = (ev.NodeSet("n0", 2), ev.NodeSet("n1", 2, has_dra=True))
 
 

@@ -13,6 +13,8 @@ from dra_histories.put_off_plans import FIRST_PUT_OFF
 from dra_scheduling.cycle.attempts.put_off_jobs import next_turn
 from dra_soak.planted import PLANTED
 
+pytestmark = pytest.mark.long
+
 NODES, QUEUES = (ev.NodeSet("n0", 4),), (ev.QueueSet("team", 8),)
 SUBMITS = Step(0, "submit", "first"), Step(10, "submit", "second")
 FULL = Plan(NODES, QUEUES, (Wish("first", "Job", "team", gpus=4), Wish("second", "Pod", "team", gpus=4)), SUBMITS)

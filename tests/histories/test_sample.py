@@ -56,6 +56,7 @@ def test_they_hold_beside_a_scheduler_that_writes_late():
     assert any(isinstance(one, ev.Assumed) for history, _ in played.values() for _, one in history)
 
 
+@pytest.mark.long
 def test_they_hold_with_several_models_and_queues_without_gpus():
     plans = {seed: plan_of(seed) for seed in range(FIRST_MODELS + 17, FIRST_MODELS + 17 + sample_size(45))}
     entries = [one for plan in plans.values() for queue in plan.queues for one in queue.models]
@@ -68,6 +69,7 @@ def test_they_hold_with_several_models_and_queues_without_gpus():
     assert {one.verb for plan in plans.values() for one in plan.steps} >= {"mistype", "branch"}
 
 
+@pytest.mark.long
 def test_they_hold_with_the_reclaim_delay():
     plans = {seed: plan_of(seed) for seed in range(FIRST_AGED, FIRST_AGED + sample_size(18))}
 
@@ -75,6 +77,7 @@ def test_they_hold_with_the_reclaim_delay():
     assert all(plan.reclaim_delay for plan in plans.values())
 
 
+@pytest.mark.long
 def test_they_hold_while_services_roll_out_and_are_drained():
     plans = {seed: plan_of(seed) for seed in range(FIRST_SERVICES, FIRST_SERVICES + sample_size(45))}
     played = {seed: judged(plan) for seed, plan in plans.items()}
@@ -88,6 +91,7 @@ def test_they_hold_while_services_roll_out_and_are_drained():
     assert any(one.further_completions for one in wishes)
 
 
+@pytest.mark.long
 def test_they_hold_as_platforms_run_services():
     plans = {seed: plan_of(seed) for seed in range(FIRST_PLATFORMS, FIRST_PLATFORMS + sample_size(24))}
 
@@ -95,6 +99,7 @@ def test_they_hold_as_platforms_run_services():
     assert {one.kind for plan in plans.values() for one in plan.wishes} >= {"KServe", "Knative", "StatefulSet"}
 
 
+@pytest.mark.long
 def test_they_hold_on_nodes_that_announce_their_gpus_twice():
     seeds = range(FIRST_TWO_WAYS, FIRST_TWO_WAYS + sample_size(24))
 
@@ -108,6 +113,7 @@ def test_a_scheduler_that_uses_both_ways_of_a_node_is_found_to_give_a_card_twice
     assert any(one.invariant == "device" and "the other way" in one.text for one in found)
 
 
+@pytest.mark.long
 def test_they_hold_while_nodes_report_faults():
     seeds = range(FIRST_NODE_FAULTS, FIRST_NODE_FAULTS + sample_size(28))
 
@@ -129,6 +135,7 @@ def test_a_scheduler_that_misreads_the_fault_of_a_node_is_found(monkeypatch, nam
     assert any(text in one.text for seed in plain for one in judged(plan_of(seed))[1])
 
 
+@pytest.mark.long
 def test_they_hold_for_disaggregated_sets_and_ray_jobs():
     played = {seed: judged(plan_of(seed)) for seed in range(FIRST_PARTNERS, FIRST_PARTNERS + sample_size(18))}
     started = " ".join(
@@ -156,6 +163,7 @@ def test_a_scheduler_that_starts_one_partner_without_the_other_is_found(monkeypa
     assert invariant in {found.invariant for found in judged(plan)[1]}
 
 
+@pytest.mark.long
 def test_they_hold_on_day_two():
     played = {seed: judged(plan_of(seed)) for seed in range(FIRST_DAY_TWO, FIRST_DAY_TWO + sample_size(45))}
 
@@ -186,6 +194,7 @@ def test_they_hold_beside_the_jobs_of_kueue_volcano_and_coscheduling():
     assert {one.source for plan in plans.values() for one in plan.wishes} >= {KUEUE, VOLCANO, COSCHEDULING}
 
 
+@pytest.mark.long
 def test_they_hold_where_pods_collide_and_are_rejected():
     played = {seed: judged(plan_of(seed)) for seed in range(FIRST_UNLUCKY + 1, FIRST_UNLUCKY + 12)}
     events = [one for history, _ in played.values() for _, one in history]

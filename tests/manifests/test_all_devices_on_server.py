@@ -21,7 +21,12 @@ from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
 from dra_scheduling.model.namespaces import OPT_IN_LABEL
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.slow, pytest.mark.since("1.36", "MutatingAdmissionPolicy")]
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.controlplane,
+    pytest.mark.slow,
+    pytest.mark.since("1.36", "MutatingAdmissionPolicy"),
+]
 
 LIMITED = """
 apiVersion: apiserver.config.k8s.io/v1

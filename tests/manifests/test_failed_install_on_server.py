@@ -11,7 +11,7 @@ from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import Administrator
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.since("1.36", "MutatingAdmissionPolicy")]
+pytestmark = [pytest.mark.long, pytest.mark.controlplane, pytest.mark.since("1.36", "MutatingAdmissionPolicy")]
 
 KUBE, OURS, GPU = "default-scheduler", "dra-scheduler", {"nvidia.com/gpu": 1}
 HELM = f"helm upgrade --install dra manifests/chart -n {OPERATOR_NAMESPACE} --create-namespace"

@@ -13,7 +13,7 @@ from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import Administrator, documented
 from dra_manifests.chart import CHART
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.slow]
+pytestmark = [pytest.mark.long, pytest.mark.controlplane, pytest.mark.slow]
 
 TRIAL = documented("dra install --no-operator", "README.md").splitlines()[0]
 # Without kubelets no pod gets ready, so nothing waits for that.

@@ -20,7 +20,7 @@ from dra_manifests.chart import CHART
 from dra_releases.checkouts import tree_of
 from dra_scheduling import __version__
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.slow]
+pytestmark = [pytest.mark.long, pytest.mark.controlplane, pytest.mark.slow]
 
 RELEASE = "7b5b4c7d"
 PREVIOUS_RELEASE, PREVIOUS_VERSION = "58aae59ef", "0.35.0"

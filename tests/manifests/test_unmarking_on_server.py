@@ -12,7 +12,7 @@ from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import Administrator, documented
 
-pytestmark = pytest.mark.controlplane
+pytestmark = [pytest.mark.long, pytest.mark.controlplane]
 
 NODES = yaml.safe_load("""
 held:

@@ -13,7 +13,7 @@ from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import Administrator, documented
 from dra_releases.checkouts import tree_of
 
-pytestmark = pytest.mark.controlplane
+pytestmark = [pytest.mark.long, pytest.mark.controlplane]
 
 QUEUE, KUBE = "kai.scheduler/queue", "default-scheduler"
 BY_KUBECTL = documented("dra install --image").strip()

@@ -17,6 +17,8 @@ from dra_controlplane.waiting import wait_until
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.shards import SHARD_LABEL
 
+pytestmark = pytest.mark.long
+
 
 @pytest.fixture
 def rights_of_shards(api: ApiClient, installed: None) -> Iterator[None]:

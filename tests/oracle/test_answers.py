@@ -9,6 +9,8 @@ from dra_checkout.other_commits import CODE_OF_A_TREE
 from dra_oracle.answers import Answer, answers, asked_of, differences, random_questions
 from dra_oracle.clusters import ONE_IN, random_cluster
 
+pytestmark = pytest.mark.long
+
 PENDING = ROOT / "tests" / "cases" / "every-node-says-why-not.yaml"
 
 

@@ -15,6 +15,8 @@ from dra_pod_oracle.random_worlds import random_world
 from dra_pod_oracle.smaller_worlds import smallest_with
 from dra_pod_oracle.world import Cycle, PodWorld
 
+pytestmark = pytest.mark.long
+
 WORLDS = 300
 FAIR_SHARE = 0.03
 BY_THE_CAPACITY_FOUND = ("VolumeBinding score", "total score", "chosen node")

@@ -29,7 +29,7 @@ def wheel(tmp_path_factory):
     return build_wheel(tmp_path_factory.mktemp("dist"))
 
 
-@pytest.fixture(scope="module", params=["ours", "python3.15"])
+@pytest.fixture(scope="module", params=["ours", pytest.param("python3.15", marks=pytest.mark.long)])
 def programs(request, wheel, tmp_path_factory):
     python = sys.executable if request.param == "ours" else program(request.param)
     return install_wheel(wheel, python, tmp_path_factory.mktemp("venv"))

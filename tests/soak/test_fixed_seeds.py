@@ -40,6 +40,7 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
         assert re.search(rf"\b[1-9][\d,]* {name}", done.stdout), name
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "seed",
     [
@@ -78,6 +79,7 @@ def test_the_invariants_hold_in_other_kinds_of_seeds(seed: int) -> None:
     assert "0 of 1 seeds fail" in done.stdout
 
 
+@pytest.mark.long
 def test_the_invariants_hold_in_a_seed_in_which_an_idle_pod_gives_way() -> None:
     done = soak("--first", FIRST_MEASURED + 7, "--seeds", 1)
 

@@ -20,6 +20,8 @@ from dra_soak.network import FaultRates
 from dra_soak.replica import Replica
 from dra_soak.sharded_site import SHARDS, ShardedSite, shard_labels
 
+pytestmark = pytest.mark.long
+
 NODE_A = "/api/v1/nodes/a"
 PODS = f"/api/v1/namespaces/{NAMESPACE}/pods"
 GROUPS = f"/apis/scheduling.run.ai/v2alpha2/namespaces/{NAMESPACE}/podgroups"

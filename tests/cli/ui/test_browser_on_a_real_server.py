@@ -23,7 +23,7 @@ from dra_controlplane.server import ControlPlane, service_account_token
 from dra_controlplane.waiting import wait_until
 from dra_manifests.chart import WITHOUT_CRDS, render
 
-pytestmark = pytest.mark.controlplane
+pytestmark = [pytest.mark.long, pytest.mark.controlplane]
 
 RBAC = "rbac.authorization.k8s.io"
 PREEMPTIBILITY = "kai.scheduler/preemptibility"

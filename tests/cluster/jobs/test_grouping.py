@@ -24,6 +24,8 @@ from dra_controlplane.waiting import wait_until
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION
 
+pytestmark = pytest.mark.long
+
 GROUPS = "scheduling.run.ai/v2alpha2/podgroups"
 MINIMUM = "kai.scheduler/batch-min-member"
 PATIENCE = 90.0

@@ -18,7 +18,7 @@ from dra_cluster.operators import RunningOperator
 from dra_cluster.world import World
 from dra_controlplane.waiting import wait_until
 
-pytestmark = pytest.mark.controlplane
+pytestmark = [pytest.mark.long, pytest.mark.controlplane]
 
 RBAC = "rbac.authorization.k8s.io"
 VIEWS = "dra-scheduler.dev/v1alpha1/queueviews"

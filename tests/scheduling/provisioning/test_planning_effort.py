@@ -13,7 +13,7 @@ from dra_scheduling.provisioning.planner import plan_in_steps
 from dra_scheduling.state.assignments import OutOfBudget
 from dra_scheduling.template_devices.device_uses import ClaimServed
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long
 
 KINDS: tuple[Json, ...] = ({}, {"a": 8}, {"a": 8, "b": 16}, {"a": 4})
 TYPES: Json = {

@@ -61,6 +61,7 @@ def test_the_invariants_hold(seed: int | None, defect: str) -> None:
     assert outcome.counts[f"defect: {defect}"]
 
 
+@pytest.mark.long
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("plant", "seed", "invariant", "text"),

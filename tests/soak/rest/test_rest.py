@@ -26,6 +26,7 @@ def test_a_full_cluster_with_a_waiting_pod_falls_silent() -> None:
     assert (outcome.violation, outcome.counts["rests watched"]) == (None, 1)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("plant", "work"), [("restless-net", ("an attempt", "a search for victims")), ("restless-holds", ("holdsets/n0",))]
 )
@@ -38,6 +39,7 @@ def test_planted_work_at_rest_is_found(plant: str, work: tuple[str, ...]) -> Non
     assert [one for one in work if one not in violation.text] == []
 
 
+@pytest.mark.long
 def test_the_invariants_hold_in_a_seed_in_which_jobs_are_put_off() -> None:
     found = []
 
@@ -47,6 +49,7 @@ def test_the_invariants_hold_in_a_seed_in_which_jobs_are_put_off() -> None:
     assert turns
 
 
+@pytest.mark.long
 def test_the_extra_group_of_a_stuck_rollout_is_not_tried_again_when_its_turn_at_the_autoscalers_ends() -> None:
     plan = soak_plan(FIRST_SERVICES + 12)
 

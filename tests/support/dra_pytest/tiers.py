@@ -7,7 +7,7 @@ import pytest
 
 TESTS = Path(__file__).parents[2]
 LONG_FOLDERS = tuple(TESTS / name for name in ("soak", "histories", "bench", "oracle"))
-LONG_MARKS = frozenset({"slow", "tools", "chromium", "prometheus"})
+LONG_MARKS = frozenset({"slow", "long", "tools", "chromium", "prometheus"})
 SMOKE_FOLDER = TESTS / "cluster"
 # These fixtures are built with Go, like the control plane, so their tests belong to the second half.
 ORACLES = frozenset({"kubernetes", "kube_scheduler"})

@@ -53,11 +53,13 @@ def chooses_tests(arguments: Sequence[str]) -> bool:
 def run_halves(halves: Sequence[str], servers: str, arguments: Sequence[str], tier: str | None = None) -> int:
     """Runs the halves that are named, also the second after a failure in the first; the exit status.
 
-    The tier `rest` has all tests on the real server, because the quick ones may have met an older Kubernetes.
+    The tier `rest` repeats the quick tests on the real server, which may have met an older Kubernetes.
+    It leaves those with the mark `long` to a run without a tier.
     """
     steps: list[Step] = []
     is_quick = tier == "quick"
     notes = list(LEFT_OUT) if is_quick else [] if find_chromium() else [SKIPPED]
+    arguments = ["-m", "not long", *arguments] if tier == "rest" else arguments
     of_tier = [f"--tier={tier}", *arguments] if tier else arguments
 
     def step(title: str, run: Callable[[], int]) -> bool:

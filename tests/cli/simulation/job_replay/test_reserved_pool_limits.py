@@ -13,7 +13,7 @@ from dra_cases.sampling import sample_size
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.model.crds.holds import HoldSet, HoldSetSpec
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long
 
 BIG = "big,360,3600,8,a,3600"
 STREAM = [f"small-{number},{1_800 * number},3600,1,a,3600" for number in range(8)]

@@ -23,6 +23,8 @@ from dra_operating.processes import started
 from dra_operator.api.permissions import needed_in_management_cluster
 from dra_operator.settings import Settings
 
+pytestmark = pytest.mark.long
+
 PAGE = (ROOT / "docs/nodes/cluster-api.md").read_text()
 BLOCKS = [one for block in re.findall(r"```yaml\n(.*?)```", PAGE, re.DOTALL) for one in yaml.safe_load_all(block)]
 (VALUES,) = (one for one in BLOCKS if "kind" not in one)
