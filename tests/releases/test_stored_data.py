@@ -12,11 +12,11 @@ from dra_releases.offers import RELEASES, having, opened
 from dra_scheduling import LeadershipChanged, ObjectChanged, Scheduler
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.recording.replay import replay
-from dra_scheduling.disruption.decision_annotations import DecisionRecord, record_of
 from dra_scheduling.inventory.nominations import nominees_of, with_nominees
 from dra_scheduling.jobs.sources.kai_podgroups import description_of, job_of_group
 from dra_scheduling.model.metadata.format_versions import NOMINATED_PODS_VERSION, versioned
 from dra_scheduling.model.metadata.workload_descriptions import DESCRIPTION_ANNOTATION
+from dra_scheduling.nodeclaims.decision_annotations import DecisionRecord, record_of
 from dra_scheduling.wire import read, write, write_value
 from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, with_carried_decision
 from dra_scheduling.wire.guarded_fields import GUARD, GUARDED_ANNOTATION

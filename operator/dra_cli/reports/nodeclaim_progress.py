@@ -12,7 +12,6 @@ from dra_cli.reports.instance_type_tables import types_of
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, NODE_POOL_LABEL, ZONE_LABEL, Expanded
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import CLOSED, is_to_go
@@ -24,6 +23,7 @@ from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices, gate_reason
 from dra_scheduling.nodeclaims import conditions as life_cycle
 from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, REGISTERED
+from dra_scheduling.nodeclaims.decision_annotations import record_of
 from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
 from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
 from dra_scheduling.nodeclaims.launch_failures import in_offerings

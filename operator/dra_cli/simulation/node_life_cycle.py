@@ -24,7 +24,6 @@ from dra_scheduling.disruption import (
     Step,
     Uncordon,
 )
-from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
 from dra_scheduling.inventory.replacements import CLOSED, DISRUPTION, UNFIT
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
@@ -32,6 +31,7 @@ from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode
 from dra_scheduling.nodeclaims import conditions as life_cycle
+from dra_scheduling.nodeclaims.decision_annotations import RETRY_AFTER
 from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, Evict
 from dra_scheduling.nodeclaims.termination import termination_step
 from dra_scheduling.nodeclaims.unfit_mark import UnfitMark

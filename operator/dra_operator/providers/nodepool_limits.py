@@ -16,11 +16,11 @@ from dra_operator.watch.cache import Cache, version
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
 from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.inventory.replacements import REPLACES, is_replacement, is_to_go
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED
+from dra_scheduling.nodeclaims.decision_annotations import record_of
 from dra_scheduling.provisioning.nodepool_limits import SUPPLY, Limits
 from dra_scheduling.wire import KubernetesObject, key_of
 

@@ -4,12 +4,12 @@ from collections.abc import Iterator
 from math import inf
 
 from dra_scheduling.basics.times import duration_of, seconds_of
-from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.inventory.replacements import CLOSED
 from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
+from dra_scheduling.nodeclaims.decision_annotations import record_of
 from dra_scheduling.nodeclaims.termination import is_tied_to_node
 
 

@@ -18,7 +18,6 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.disruption.awaited_jobs import closed_since, end_of_wait, has_jobs
 from dra_scheduling.disruption.candidates import lifetime_of
-from dra_scheduling.disruption.decision_annotations import DecisionRecord
 from dra_scheduling.disruption.methods import DRIFTED, differences
 from dra_scheduling.disruption.nodepool_budgets import Tally, allowed, tallies
 from dra_scheduling.disruption.view import DisruptionView
@@ -32,6 +31,7 @@ from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, is_own
+from dra_scheduling.nodeclaims.decision_annotations import DecisionRecord
 from dra_scheduling.nodeclaims.kept_nodes import is_protected
 from dra_scheduling.nodeclaims.launch_failures import FAILURES_FOR_WHOLE_TYPE
 

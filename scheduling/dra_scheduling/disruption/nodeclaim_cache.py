@@ -9,13 +9,13 @@ from typing import Any
 from dra_scheduling.basics.mappings import discard_member
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.claim_users import ClaimUsers
-from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import REPLACES
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.nodeclaims.decision_annotations import record_of
 
 Input = tuple[Hashable, Hashable]
 """A kind of input, and its name."""

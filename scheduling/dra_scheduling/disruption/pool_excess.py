@@ -4,13 +4,13 @@ from collections import Counter
 from collections.abc import Iterable
 
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.inventory.replacements import REPLACES, is_to_go
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 from dra_scheduling.nodeclaims.conditions import LAUNCHED
+from dra_scheduling.nodeclaims.decision_annotations import record_of
 from dra_scheduling.nodeclaims.nodepool_status import OVER_LIMITS
 from dra_scheduling.provisioning.nodepool_limits import Limits
 

@@ -22,12 +22,12 @@ from dra_scheduling.disruption import (
     WhatIfOptions,
     next_decision,
 )
-from dra_scheduling.disruption.decision_annotations import OF_NO_USE, DecisionRecord, annotated
 from dra_scheduling.inventory.nominations import NOMINATED_PODS
 from dra_scheduling.inventory.replacements import DISRUPTION, UNFIT
 from dra_scheduling.model.crds.instancetypes import InstanceTypeStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, PodCondition
+from dra_scheduling.nodeclaims.decision_annotations import OF_NO_USE, DecisionRecord, annotated
 from dra_scheduling.nodeclaims.unfit_mark import UnfitKind, unfit_mark
 
 ONE_AT_A_TIME = {"budgets": [{"nodes": "1"}]}

@@ -11,10 +11,10 @@ from dra_scheduling.cycle.nodes.disrupt import Disruptor
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.timers import NO_DEADLINES
 from dra_scheduling.disruption import Close, DisruptionView, MarkClosed, WhatIfOptions, first_steps, next_decision
-from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.inventory.replacements import CLOSED
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.nodeclaims.decision_annotations import record_of
 
 NEVER = {"consolidateAfter": "Never"}
 EDITED = {"expireAfter": "1000h"}

@@ -6,13 +6,13 @@ from msgspec.structs import replace
 from dra_cases.fleet import BORN, Fleet, Json
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption import ConditionInputs, Drift, deletion_reason_step, with_conditions_step
-from dra_scheduling.disruption.decision_annotations import DecisionRecord, annotated
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims import ChangeStatus, Delete, Step, Wait
+from dra_scheduling.nodeclaims.decision_annotations import DecisionRecord, annotated
 from dra_scheduling.nodeclaims.steps import Notice
 
 QUIET = "2026-01-01T00:10:00Z"

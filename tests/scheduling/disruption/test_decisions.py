@@ -8,11 +8,11 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption import DisruptionView, Ineligible, NodeActivity, WhatIfOptions, next_decision
 from dra_scheduling.disruption.candidates import survey
-from dra_scheduling.disruption.decision_annotations import annotated
 from dra_scheduling.disruption.methods import Decision
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import DeviceID
+from dra_scheduling.nodeclaims.decision_annotations import annotated
 
 OPTIONS = WhatIfOptions(now=NOW)
 CALM = NodeActivity()

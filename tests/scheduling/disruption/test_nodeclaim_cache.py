@@ -13,7 +13,6 @@ from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.timers import NO_DEADLINES
 from dra_scheduling.disruption import DisruptionView, NodeActivity, WhatIfOptions, next_decision, next_steps
 from dra_scheduling.disruption.candidates import survey
-from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, DecisionRecord
 from dra_scheduling.disruption.methods import MOST_TOGETHER
 from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.disruption.nodepool_budgets import tallies
@@ -25,6 +24,7 @@ from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, PodGroup
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, DO_NOT_DISRUPT
+from dra_scheduling.nodeclaims.decision_annotations import RETRY_AFTER, DecisionRecord
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.wire import key_of, read
 

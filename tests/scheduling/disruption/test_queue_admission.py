@@ -14,9 +14,9 @@ from dra_scheduling.disruption import (
     next_decision,
     simulate_without,
 )
-from dra_scheduling.disruption.decision_annotations import annotated
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.nodeclaims.decision_annotations import annotated
 
 STAYS = {"karpenter.sh/do-not-disrupt": "true"}
 REFUSED = "pod default/of-a would not be admitted by its queue again"

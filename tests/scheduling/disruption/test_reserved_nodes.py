@@ -13,7 +13,6 @@ from dra_scheduling.disruption import (
     next_decision,
     next_steps,
 )
-from dra_scheduling.disruption.decision_annotations import annotated
 from dra_scheduling.disruption.simulate_scheduling import simulate_without
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.crds.holds import (
@@ -28,6 +27,7 @@ from dra_scheduling.model.crds.holds import (
 )
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
+from dra_scheduling.nodeclaims.decision_annotations import annotated
 
 OPTIONS = WhatIfOptions(now=NOW)
 

@@ -22,11 +22,11 @@ from dra_scheduling.disruption import (
     next_decision,
     next_steps,
 )
-from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
 from dra_scheduling.inventory.replacements import CLOSED, DISRUPTION
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
+from dra_scheduling.nodeclaims.decision_annotations import RETRY_AFTER
 
 
 class Api:

@@ -32,12 +32,12 @@ from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.lent_holds import passing_reservations, places_for
 from dra_scheduling.cycle.nodes.gang_batches import node_holds
 from dra_scheduling.cycle.status.fault_messages import faults_text
-from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.stand_ins import standing_in
 from dra_scheduling.inventory.replacements import CLOSED, is_to_go
 from dra_scheduling.model.crds.bindrequests import PENDING, PREPARED
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.nodeclaims.decision_annotations import record_of
 from dra_scheduling.nodeclaims.launch_failures import launch_answer
 from dra_scheduling.provisioning import Nomination, nominated_nodeclaim
 from dra_scheduling.state.assignments import Assignment, Outcome

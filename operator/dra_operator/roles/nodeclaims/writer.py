@@ -19,7 +19,6 @@ from dra_operator.api.object_requests import as_seen, delete_if_there, get_or_no
 from dra_operator.api_resources import BY_KIND, NODES
 from dra_operator.rate_limiting import Clock
 from dra_scheduling.basics.mappings import keep_bounded
-from dra_scheduling.disruption.decision_annotations import OF_NO_USE, DecisionRecord
 from dra_scheduling.instancetypes.status import VALID as TYPE_IS_VALID
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.conditions import Condition
@@ -31,6 +30,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType, HandOver
 from dra_scheduling.nodeclaims.conditions import READY, TERMINATION
+from dra_scheduling.nodeclaims.decision_annotations import OF_NO_USE, DecisionRecord
 from dra_scheduling.nodeclaims.nodepool_status import VALID
 from dra_scheduling.wire import write_value
 

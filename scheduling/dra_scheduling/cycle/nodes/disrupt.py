@@ -22,7 +22,6 @@ from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.disruption import DisruptionView, Ineligible, MarkUnfit, Stay, Step, WhatIfOptions
-from dra_scheduling.disruption.decision_annotations import is_of_no_use
 from dra_scheduling.disruption.execution import GIVEN_UP, unfit_steps
 from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.disruption.replacement_pods import SuccessorsState
@@ -31,6 +30,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import REPLACEMENT, Hold
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, has_taint
+from dra_scheduling.nodeclaims.decision_annotations import is_of_no_use
 from dra_scheduling.provisioning.pending_changes import VanishedPool
 from dra_scheduling.provisioning.pods_at_limits import PodsAtLimits
 

@@ -20,10 +20,10 @@ from dra_operator.rate_limiting import timestamp
 from dra_operator.roles.nodeclaims.role import NodeClaimsRole
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
-from dra_scheduling.disruption.decision_annotations import DecisionRecord
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
+from dra_scheduling.nodeclaims.decision_annotations import DecisionRecord
 from dra_scheduling.wire import KubernetesObject, read, write
 
 SECONDS = 60.0

@@ -4,11 +4,11 @@ from dra_histories.checker import events as ev
 from dra_histories.manifests import RACK, START
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption import MarkNodeClaim, Remove
-from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.replacements import REPLACES
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
+from dra_scheduling.nodeclaims.decision_annotations import record_of
 from dra_soak.cluster_objects import MACHINE, instance_type, node_pool
 
 EDIT_POOL = "edit pool"

@@ -30,11 +30,11 @@ from dra_scheduling.disruption import (
     Step,
     Uncordon,
 )
-from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
 from dra_scheduling.inventory.replacements import CLOSED, DISRUPTION, OVER_LIMITS, REPLACES, UNFIT
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
+from dra_scheduling.nodeclaims.decision_annotations import RETRY_AFTER
 from dra_scheduling.wire import key_of, write, write_value
 
 DISRUPTING = "Disrupting"

@@ -16,7 +16,6 @@ from dra_operator.watch.identities import identity_in, without_foreign_names
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.evictions.past_evictions import LONGEST_MESSAGE, PodEvicted, workload_of
-from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.jobs.job_names import Pseudonym
 from dra_scheduling.jobs.members.tenures import started_at
 from dra_scheduling.model import eviction_events as events
@@ -30,6 +29,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import DISRUPTION_TARGET, EVICTION_DECIDED, Node, Pod, PodCondition
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, DISRUPTION_REASON, has_taint, is_own
+from dra_scheduling.nodeclaims.decision_annotations import record_of
 from dra_scheduling.nodeclaims.termination import is_forced_off
 
 LATE_SECONDS = 10.0

@@ -20,13 +20,13 @@ from dra_scheduling.cycle.nodes.disrupt import MOST_NOTICES, NOTICE_SECONDS, Dis
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.timers import NO_DEADLINES
 from dra_scheduling.disruption import Close, Create, Ineligible, MarkNodeClaim, Stay, Step
-from dra_scheduling.disruption.decision_annotations import DecisionRecord, annotated
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.nodeclaims.decision_annotations import DecisionRecord, annotated
 from dra_scheduling.wire import key_of, read, write
 
 START = seconds_of("2026-01-02T00:00:00Z")

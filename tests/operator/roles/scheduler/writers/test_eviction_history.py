@@ -21,7 +21,6 @@ from dra_scheduling.cycle.decisions import Decisions, EvictionNotice, EvictionRe
 from dra_scheduling.cycle.events import ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.evictions.past_evictions import KEPT_EVICTIONS, KEPT_PODS
 from dra_scheduling.disruption.closed_nodes import EXPIRED
-from dra_scheduling.disruption.decision_annotations import DecisionRecord
 from dra_scheduling.disruption.methods import DRIFTED, UNDERUTILIZED
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.jobs.job import JobKey
@@ -33,6 +32,7 @@ from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import EVICTION_DECIDED, Node, NodeSpec, Pod, PodCondition, PodSpec, PodStatus
 from dra_scheduling.model.workloads import ReplicaSet
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, OWN_GROUP
+from dra_scheduling.nodeclaims.decision_annotations import DecisionRecord
 from dra_scheduling.victims.eviction_backoff import group_record_key
 from dra_scheduling.wire import key_of, read, write
 
