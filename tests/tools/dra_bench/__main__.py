@@ -16,6 +16,7 @@ from rich.table import Table as Drawn
 from dra_bench import (
     against,
     backlog,
+    backlog_mixes,
     backlog_real,
     binds,
     candidates,
@@ -75,6 +76,7 @@ BINDS_WITHOUT_DEVICES = {
 }
 SECTIONS: Mapping[str, Section] = {
     "backlog": Section(backlog.measure, backlog.table, ("rows", "traces", "minutes", "seeds")),
+    "backlog-mixes": Section(backlog_mixes.measure, backlog_mixes.table, (*SELECTABLE, "traces", "minutes", "seeds")),
     "backlog-real": Section(backlog_real.measure, backlog_real.table, ("size", "traces", "minutes")),
     "decisions": Section(decisions.measure, decisions.table),
     "decision-rates": Section(decision_rates.measure, decision_rates.table, ("size", "traces")),
@@ -120,7 +122,7 @@ PAGE = "page"
 WORK = "work"
 """Counts instructions, and is judged."""
 GROUPS: Mapping[str, tuple[str, ...]] = {
-    "all": (*(name for name in SECTIONS if name not in {"backlog", "backlog-real", "churn"}), QUALITY),
+    "all": (*(name for name in SECTIONS if name != "churn" and not name.startswith("backlog")), QUALITY),
     QUALITY: (QUALITY,),
     PAGE: (PAGE,),
     WORK: (WORK,),
@@ -225,6 +227,7 @@ def row_patterns(text: str) -> tuple[str, ...]:
         *job_binds.GANG_ROWS,
         *overload.FLOODS,
         *(one.name for one in backlog.ROWS),
+        *backlog_mixes.ROWS,
         *nvidia_nodes.BIND_ROWS,
         *work.ROWS,
     ]

@@ -4,11 +4,12 @@ The server in memory and the other roles run in the same process, but their time
 """
 
 import asyncio
+import math
 import multiprocessing
 import os
 from collections.abc import Callable, Sequence
 from concurrent.futures import ProcessPoolExecutor
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import nullcontext
 from copy import copy
 from itertools import groupby
 from pathlib import Path
@@ -18,8 +19,10 @@ from statistics import fmean
 import msgspec
 
 from dra_bench.backlog_site import BacklogSite
+from dra_bench.backlog_traits.trait import Trait
 from dra_bench.backlog_workload import BacklogWorkload, shapes_of
 from dra_bench.processes import anonymous_mib
+from dra_bench.profiles import PlayProfile
 from dra_bench.report import Say, Table, is_chosen
 from dra_bench.timed_replica import CpuSeconds, TimedReplica
 from dra_bench.timed_turns import percentile
@@ -44,6 +47,10 @@ class Backlog(msgspec.Struct, frozen=True):
     is_quiet: bool = False
     shards: int = 1
     most_seeds: int = 100
+    longest_start: float | None = None
+    """After so many seconds the start counts as over, even if the scheduler has not caught up."""
+    settle: float = 60
+    """The seconds from then until jobs begin to arrive and end."""
 
     @property
     def name(self) -> str:
@@ -70,6 +77,7 @@ class Carried(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     ends: int
     spent: CpuSeconds
     attempts: int
+    forks: int
     writes: int
     evictions: int
     use: float
@@ -87,10 +95,15 @@ class BacklogPlay:
     """The site with its operator: one process is the scheduler, and another has the other roles."""
 
     def __init__(
-        self, row: Backlog, seed: int, traces: Path | None = None, replica: type[Replica] = TimedReplica
+        self,
+        row: Backlog,
+        seed: int,
+        traces: Path | None = None,
+        replica: type[Replica] = TimedReplica,
+        traits: Sequence[type[Trait]] = (),
     ) -> None:
         workload = BacklogWorkload(row.nodes // row.shards, row.waiting // row.shards, shapes_of(traces), seed)
-        self.row, self.seed, self.site = row, seed, BacklogSite(workload)
+        self.row, self.seed, self.site = row, seed, BacklogSite(workload, traits)
         self.others = Replica(self.site.network, "others", Random(seed), {"DRA_ROLES": "binder,podgroups", **ALONE})
         self.scheduler = replica(self.site.network, "scheduler", Random(seed), {"DRA_ROLES": "scheduler", **ALONE})
         self.scheduler.after_write = self._wrote
@@ -103,13 +116,14 @@ class BacklogPlay:
             site.submit(job, is_owed=True)
         began = site.loop.now
         self.scheduler.start()
-        await self._until(lambda: _gauge("waiting") and not _gauge("ready"), 0.1)
+        latest = began + (self.row.longest_start or math.inf)
+        await self._until(lambda: (_gauge("waiting") and not _gauge("ready")) or site.loop.now > latest, 0.1)
         restart = site.loop.now - began
-        await asyncio.sleep(SETTLE_SECONDS if self.row.is_quiet else 60)
-        waits, site.quota_waits, site.refills = site.quota_waits, [], []
-        return max(waits, default=0.0), restart
+        await asyncio.sleep(SETTLE_SECONDS if self.row.is_quiet else self.row.settle)
+        first_waits, site.quota_waits, site.refills = site.quota_waits, [], []
+        return max(first_waits, default=0.0), restart
 
-    async def measured(self, minutes: float, around: Callable[[], AbstractContextManager[object]]) -> Carried:
+    async def measured(self, minutes: float, profile: PlayProfile | None = None) -> Carried:
         """Play for so many minutes, or without any until `ENDS` jobs have ended."""
         site, scheduler, mib = self.site, self.scheduler, list[float]()
         assert isinstance(scheduler, TimedReplica)
@@ -118,8 +132,9 @@ class BacklogPlay:
         base = anonymous_mib(os.getpid())
         restart_quota, restart = await self.start()
         minutes = minutes or QUIET_MINUTES * self.row.is_quiet
-        scheduler.spent.longest_turn = 0.0
+        scheduler.spent.longest_turn, scheduler.profile = 0.0, profile
         began, before, counts = site.loop.now, copy(scheduler.spent), (_attempts(), self.writes, site.evictions)
+        forks = scheduler.forks
         if not self.row.is_quiet:
             site.begin()
 
@@ -127,7 +142,7 @@ class BacklogPlay:
             mib.append(anonymous_mib(os.getpid()) - base)
             return site.loop.now - began >= 60 * (minutes or LONGEST_MINUTES) or (not minutes and site.ends >= ENDS)
 
-        with around():
+        with profile or nullcontext():
             await self._until(is_over, 5.0)
         spent, part = scheduler.spent, -(-len(mib) // PARTS)
         return Carried(
@@ -139,6 +154,7 @@ class BacklogPlay:
                 spent.own - before.own, spent.turns - before.turns, spent.copies - before.copies, spent.longest_turn
             ),
             attempts=_attempts() - counts[0],
+            forks=scheduler.forks - forks,
             writes=self.writes - counts[1],
             evictions=site.evictions - counts[2],
             use=site.use,
@@ -173,11 +189,17 @@ def play(
     seed: int,
     traces: Path | None = None,
     minutes: float = 0,
-    around: Callable[[], AbstractContextManager[object]] = nullcontext,
+    profile: PlayProfile | None = None,
+    traits: Sequence[type[Trait]] = (),
 ) -> Carried:
-    """Play one row in this process. `around` is entered for the measured part."""
-    one = BacklogPlay(row, seed, traces)
-    return one.site.loop.run(one.measured(minutes, around))
+    """Play one row in this process. The `profile` is of the measured part."""
+    one = BacklogPlay(row, seed, traces, traits=traits)
+    return one.site.loop.run(one.measured(minutes, profile))
+
+
+def fresh_processes() -> ProcessPoolExecutor:
+    """Return a pool that has a new process for each play, one on each core."""
+    return ProcessPoolExecutor(os.cpu_count(), multiprocessing.get_context("spawn"), max_tasks_per_child=1)
 
 
 def measure(
@@ -185,10 +207,10 @@ def measure(
 ) -> list[Carried]:
     """Play each row and seed in a process of its own, one on each core."""
     plays = [(row, seed) for row in ROWS if is_chosen(row.name, rows) for seed in range(min(seeds, row.most_seeds))]
-    with ProcessPoolExecutor(os.cpu_count(), multiprocessing.get_context("spawn"), max_tasks_per_child=1) as pool:
+    with fresh_processes() as pool:
         found = [pool.submit(play, row, seed, traces, minutes) for row, seed in plays]
         for one in (each.result() for each in found):
-            say(f"{one.row.name}, seed {one.seed}: {_cpu([one]):.1f} CPU seconds a minute")
+            say(f"{one.row.name}, seed {one.seed}: {cpu_of([one]):.1f} CPU seconds a minute")
     return [one.result() for one in found]
 
 
@@ -197,23 +219,30 @@ def table(results: Sequence[Carried]) -> Table:
     return Table(COLUMNS, tuple(_row(row, list(some)) for row, some in groupby(results, lambda one: one.row)))
 
 
-def _cpu(plays: Sequence[Carried]) -> float:
+def cpu_of(plays: Sequence[Carried]) -> float:
+    """Return the CPU seconds a minute, with those of the copies."""
     return sum(one.spent.own + one.spent.copies for one in plays) / sum(one.minutes for one in plays)
 
 
-def _row(row: Backlog, plays: Sequence[Carried]) -> tuple[str, ...]:
-    def p99(seconds: list[float], never: int = 0) -> str:
-        late = f", {never} never" if never else ""
-        return f"{percentile(sorted(seconds), 0.99):.2f} (of {len(seconds)}{late})" if seconds else ""
+def waits(plays: Sequence[Carried]) -> tuple[str, str]:
+    """Return the cells for the waits of jobs within quota, and for the refills."""
+    within_quota = _p99([wait for one in plays for wait in one.quota_waits], sum(one.unplaced for one in plays))
+    return within_quota, _p99([wait for one in plays for wait in one.refills])
 
+
+def _p99(seconds: list[float], never: int = 0) -> str:
+    late = f", {never} never" if never else ""
+    return f"{percentile(sorted(seconds), 0.99):.2f} (of {len(seconds)}{late})" if seconds else late.removeprefix(", ")
+
+
+def _row(row: Backlog, plays: Sequence[Carried]) -> tuple[str, ...]:
     note = ", quiet" * row.is_quiet + f", each of {row.shards} shards" * (row.shards > 1)
     return (
         f"{row.nodes:,} / {row.waiting:,}{note}",
         str(sum(one.ends for one in plays)),
-        f"{_cpu(plays):.2f} ({max(_cpu([one]) for one in plays):.2f})",
+        f"{cpu_of(plays):.2f} ({max(cpu_of([one]) for one in plays):.2f})",
         f"{max(one.spent.longest_turn for one in plays):.2f}",
-        p99([wait for one in plays for wait in one.quota_waits], sum(one.unplaced for one in plays)),
-        p99([wait for one in plays for wait in one.refills]),
+        *waits(plays),
         f"{sum(one.writes for one in plays) / sum(one.minutes for one in plays):,.0f}",
         f"{max(one.restart_quota for one in plays):.1f}, {max(one.restart for one in plays):.0f}",
         f"{max(max(one.mib) for one in plays):,.0f}",

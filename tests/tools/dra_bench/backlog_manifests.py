@@ -21,6 +21,7 @@ from dra_histories.manifests import DRIVER, GPU, RACK, RESOURCES, claim_spec, re
 from dra_soak.claim_controller import FINALIZER
 
 GRACE_SECONDS = 30
+ROOM = {"cpu": str(CPUS), "memory": f"{GIB}Gi"}
 QUEUE_LABEL = "kai.scheduler/queue"
 
 
@@ -28,9 +29,9 @@ def cluster(workload: BacklogWorkload) -> Iterator[Json]:
     """Yield all but the jobs."""
     yield manifests.device_class(DRIVER, f'device.driver == "{DRIVER}"', extended=GPU)
     levels = [{"nodeLabel": RACK, "alias": "rack"}, {"nodeLabel": manifests.HOSTNAME}]
-    yield _made("kai.scheduler/v1alpha1", "Topology", "default", spec={"levels": levels})
+    yield object_of("kai.scheduler/v1alpha1", "Topology", "default", spec={"levels": levels})
     for value in (*ARRIVING, SERVICE_PRIORITY):
-        yield _made("scheduling.k8s.io/v1", "PriorityClass", f"priority-{value}", value=value)
+        yield object_of("scheduling.k8s.io/v1", "PriorityClass", f"priority-{value}", value=value)
     departments = Counter[str]()
     for team in workload.teams:
         departments[team.department] += team.quota
@@ -39,21 +40,31 @@ def cluster(workload: BacklogWorkload) -> Iterator[Json]:
         yield _queue(team.name, team.quota, parentQueue=team.department)
         yield manifests.namespace(team.name)
         for gpus in (1, 2, 4, GPUS):
-            yield _made(RESOURCES, "ResourceClaimTemplate", f"gpus-{gpus}", team.name, spec={"spec": claim_spec(gpus)})
+            yield claim_template(f"gpus-{gpus}", team.name, claim_spec(gpus))
     for number in range(workload.nodes):
-        name, room = world.node_name(number), {"cpu": str(CPUS), "memory": f"{GIB}Gi"}
-        yield manifests.node(name, labels={RACK: f"rack-{number // RACK_NODES}"}, resources=room)
+        name = world.node_name(number)
+        yield node(number)
         devices = [world.device(name, index) for index in range(GPUS)]
         yield manifests.resource_slice(name, driver=DRIVER, pool=manifests.pool(name), devices=devices, nodeName=name)
+
+
+def node(number: int) -> Json:
+    """Return a node for eight GPUs."""
+    return manifests.node(world.node_name(number), labels={RACK: f"rack-{number // RACK_NODES}"}, resources=ROOM)
+
+
+def claim_template(name: str, team: str, spec: Json) -> Json:
+    """Return a ResourceClaimTemplate of a team."""
+    return object_of(RESOURCES, "ResourceClaimTemplate", name, team, spec={"spec": spec})
 
 
 def owner(job: BacklogJob) -> Json:
     """Return the Job, or the ReplicaSet of a service."""
     if job.is_service:
         spec = {"replicas": job.pods, "selector": {"matchLabels": {"app": job.name}}, "template": _template(job)}
-        return _made("apps/v1", "ReplicaSet", job.name, job.team, spec=spec)
+        return object_of("apps/v1", "ReplicaSet", job.name, job.team, spec=spec)
     spec = {"parallelism": job.pods, "completions": job.pods, "template": _template(job)}
-    return _made("batch/v1", "Job", job.name, job.team, spec=spec | {"podFailurePolicy": IGNORE_DISRUPTIONS})
+    return object_of("batch/v1", "Job", job.name, job.team, spec=spec | {"podFailurePolicy": IGNORE_DISRUPTIONS})
 
 
 def groups(job: BacklogJob) -> Iterator[Json]:
@@ -61,31 +72,32 @@ def groups(job: BacklogJob) -> Iterator[Json]:
     spec: Json = {"minMember": job.pods, "queue": job.team, "priorityClassName": f"priority-{job.priority}"}
     spec |= {"topologyConstraint": {"topology": "default", f"{job.rack}TopologyLevel": "rack"}} if job.rack else {}
     if job.is_gang:
-        yield _made("scheduling.run.ai/v2alpha2", "PodGroup", job.name, job.team, spec=spec)
+        yield object_of("scheduling.run.ai/v2alpha2", "PodGroup", job.name, job.team, spec=spec)
 
 
 def pod(job: BacklogJob, name: str, stored_owner: Json) -> Json:
     """Return a pod as its controller creates it."""
     template = _template(job)
-    made = _made("v1", "Pod", name, job.team, spec=template["spec"] | {"priority": job.priority})
+    made = object_of("v1", "Pod", name, job.team, spec=template["spec"] | {"priority": job.priority})
     made["metadata"] |= template["metadata"] | {"ownerReferences": [reference(stored_owner)]}
     return made
 
 
 def claim(job: BacklogJob, user: Json, place: tuple[int, int] | None = None) -> Json:
     """Return the claim of a pod that has its UID. A `place` is the number of a node and of the first GPU."""
-    made = _made(RESOURCES, "ResourceClaim", user["metadata"]["name"], job.team, spec=claim_spec(job.gpus))
+    made = object_of(RESOURCES, "ResourceClaim", user["metadata"]["name"], job.team, spec=claim_spec(job.gpus))
     made["spec"]["devices"]["requests"][0]["exactly"]["allocationMode"] = "ExactCount"
+    made["spec"]["devices"]["requests"][0]["exactly"] |= job.part.request if job.part else {}
     made["metadata"] |= {"ownerReferences": [reference(user)]}
     made["metadata"] |= {"annotations": {"resource.kubernetes.io/pod-claim-name": "gpu"}}
     if place is None:
         return made
-    node, names = world.node_name(place[0]), (f"gpu-{place[1] + one}" for one in range(job.gpus))
-    results = (manifests.result("gpu", driver=DRIVER, pool_name=node, device_name=one) for one in names)
+    host, names = world.node_name(place[0]), (f"gpu-{place[1] + one}" for one in range(job.gpus))
+    results = (manifests.result("gpu", driver=DRIVER, pool_name=host, device_name=one) for one in names)
+    held = job.part.held if job.part and job.part.held else {}
     made["metadata"]["finalizers"] = [FINALIZER]
-    return made | {
-        "status": {"allocation": manifests.allocation(node, *results), "reservedFor": [manifests.consumer(user)]}
-    }
+    allocation = manifests.allocation(host, *(result | held for result in results))
+    return made | {"status": {"allocation": allocation, "reservedFor": [manifests.consumer(user)]}}
 
 
 def _template(job: BacklogJob) -> Json:
@@ -98,7 +110,8 @@ def _template(job: BacklogJob) -> Json:
         "terminationGracePeriodSeconds": GRACE_SECONDS,
         "restartPolicy": "Always" if job.is_service else "Never",
         "containers": [container],
-        "resourceClaims": [manifests.from_template("gpu", f"gpus-{job.gpus}")],
+        "resourceClaims": [manifests.from_template("gpu", job.part.name if job.part else f"gpus-{job.gpus}")],
+        **job.terms,
     }
     spec |= {"activeDeadlineSeconds": job.limit} if job.limit else {}
     notes = {"annotations": {"pod-group-name": job.name}} if job.is_gang else {}
@@ -107,9 +120,10 @@ def _template(job: BacklogJob) -> Json:
 
 def _queue(name: str, quota: int, **spec: str) -> Json:
     resources = {"gpu": {"quota": quota, "limit": -1, "overQuotaWeight": 1}}
-    return _made("scheduling.run.ai/v2", "Queue", name, spec={"resources": resources, **spec})
+    return object_of("scheduling.run.ai/v2", "Queue", name, spec={"resources": resources, **spec})
 
 
-def _made(api_version: str, kind: str, name: str, namespace: str = "", **fields: object) -> Json:
+def object_of(api_version: str, kind: str, name: str, namespace: str = "", **fields: object) -> Json:
+    """Return an object that has no UID yet."""
     metadata = {"name": name} | ({"namespace": namespace} if namespace else {})
     return {"apiVersion": api_version, "kind": kind, "metadata": metadata, **fields}

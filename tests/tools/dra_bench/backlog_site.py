@@ -2,6 +2,7 @@
 
 from abc import ABC, abstractmethod
 from collections import Counter
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import count
@@ -9,6 +10,7 @@ from itertools import count
 from dra_apiserver.server import MemoryServer
 from dra_bench import backlog_manifests as objects
 from dra_bench.backlog_server import RealLoop, RealStored
+from dra_bench.backlog_traits.trait import Mix, Trait
 from dra_bench.backlog_workload import GPUS, BacklogJob, BacklogWorkload
 from dra_bench.world import Json, node_name
 from dra_builders.manifests import from_claim
@@ -43,7 +45,13 @@ class BacklogControllers(ABC):
     took. `refills` are the seconds from a release to the next pod for its node, unless another release came first.
     """
 
-    def __init__(self, workload: BacklogWorkload, loop: VirtualLoop | RealLoop, stored: Stored | RealStored) -> None:
+    def __init__(
+        self,
+        workload: BacklogWorkload,
+        loop: VirtualLoop | RealLoop,
+        stored: Stored | RealStored,
+        traits: Sequence[type[Trait]] = (),
+    ) -> None:
         self.workload, self.loop, self.stored = workload, loop, stored
         self.owed: dict[str, float] = {}
         self.quota_waits: list[float] = []
@@ -52,15 +60,16 @@ class BacklogControllers(ABC):
         self._runs: dict[str, _Run] = {}
         self._asked, self._serials, self._has_begun = Counter[str](), count(), False
         self._released: tuple[float, set[str]] = (0.0, set())
-        for one in objects.cluster(workload):
+        self.mix = Mix(workload, traits)
+        for one in self.mix.cluster():
             self.stored.put(one)
-        for job in (*workload.running, *workload.waiting):
+        for job in self.mix.jobs():
             self._restore(job)
 
     @property
     def use(self) -> float:
         """The part of the GPUs that running pods have."""
-        return sum(one.job.gpus * len(one.running) for one in self._runs.values()) / (GPUS * self.workload.nodes)
+        return sum(one.job.cards * len(one.running) for one in self._runs.values()) / (GPUS * self.mix.gpu_nodes)
 
     def begin(self) -> None:
         """Let jobs arrive and end from now on."""
@@ -69,8 +78,15 @@ class BacklogControllers(ABC):
             self._time(run)
         self.loop.call_later(self.workload.pause(), self._arrive)
 
+    def is_within_quota(self, job: BacklogJob) -> bool:
+        """Whether the job's team has quota for it, beside all its other jobs."""
+        return any(
+            team.name == job.team and self._asked[job.team] + job.size <= team.quota for team in self.workload.teams
+        )
+
     def submit(self, job: BacklogJob, *, is_owed: bool = False) -> None:
         """Create a job."""
+        job = self.mix.shaped(job, is_owed=is_owed)
         for one in objects.groups(job):
             self.stored.create(one)
         run = self._runs[job.name] = _Run(job, self.stored.create(objects.owner(job)), job.seconds)
@@ -186,12 +202,17 @@ class BacklogControllers(ABC):
 class BacklogSite(BacklogControllers):
     """On the API server in memory, and the virtual clock."""
 
-    def __init__(self, workload: BacklogWorkload) -> None:
+    def __init__(self, workload: BacklogWorkload, traits: Sequence[type[Trait]] = ()) -> None:
         loop = VirtualLoop()
-        super().__init__(workload, loop, Stored(MemoryServer(loop.wall_time), loop.wall_time))
+        super().__init__(workload, loop, Stored(MemoryServer(loop.wall_time), loop.wall_time), traits)
         self.network = Network(self.stored.server, self.loop)
         ClaimController(self.stored, partial(self.loop.call_later, CLAIM_SECONDS))
         self._listen()
+
+    def begin(self) -> None:
+        super().begin()
+        for trait in self.mix.traits:
+            trait.begin(self)
 
     def _put_old(self, raw: Json, since: str) -> Json:
         return self.stored.server.put(raw | {"metadata": raw["metadata"] | {"creationTimestamp": since}})

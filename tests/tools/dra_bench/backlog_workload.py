@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from itertools import count
 from pathlib import Path
 from random import Random
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -59,6 +59,15 @@ class Team(NamedTuple):
     is_quiet: bool
 
 
+class Part(NamedTuple):
+    """A partition or a share, which is so much of a card. `held` is what a running job has, as in an allocation."""
+
+    name: str
+    cards: float
+    request: dict[str, Any]
+    held: dict[str, Any] | None = None
+
+
 class BacklogJob(msgspec.Struct, frozen=True, kw_only=True):
     """A Job, a gang or a Deployment. `gpus`, `millicores` and `mib` are those of each pod."""
 
@@ -78,10 +87,19 @@ class BacklogJob(msgspec.Struct, frozen=True, kw_only=True):
     """For how long it has run or waited at the start."""
     places: tuple[tuple[int, int], ...] = ()
     """Of a job that runs at the start, each pod's node and first GPU."""
+    part: Part | None = None
+    """What it asks for instead of whole GPUs."""
+    terms: dict[str, Any] = {}
+    """Further fields of its pods' spec."""
 
     @property
     def size(self) -> int:
         return self.pods * self.gpus
+
+    @property
+    def cards(self) -> float:
+        """What each pod takes."""
+        return self.part.cards if self.part else self.gpus
 
     @property
     def is_gang(self) -> bool:
@@ -93,7 +111,7 @@ class BacklogWorkload:
 
     def __init__(self, nodes: int, waiting: int, shapes: Shapes, seed: int) -> None:
         self.nodes, self._shapes, self._dice, self._numbers = nodes, shapes, Random(seed), count()
-        self.teams = _teams(nodes)
+        self.seed, self.teams = seed, _teams(nodes)
         self._quiet = [one for one in self.teams if one.is_quiet]
         self._borrowers = [one for one in self.teams if not one.is_quiet]
         self._free = [GPUS] * nodes
@@ -113,27 +131,37 @@ class BacklogWorkload:
         team = self._dice.choice(self._quiet)
         if self._dice.random() < 1 / 3 and (job := self._within_quota(team, asked[team.name])):
             return job, True
-        return self._job(self._borrower(), self._dice.choice(self._shapes.sizes), ARRIVING), False
+        return self._job(self._borrower(self._dice), self._dice.choice(self._shapes.sizes), ARRIVING), False
+
+    def another(self, name: str, dice: Random, priorities: dict[int, int], *, is_quiet: bool = False) -> BacklogJob:
+        """Return a job of a borrower or of a quiet team. It is drawn with other dice, so all others stay the same."""
+        team = dice.choice(self._quiet) if is_quiet else self._borrower(dice)
+        return self._drawn(name, dice, team, dice.choice(self._shapes.sizes), priorities)
 
     def _within_quota(self, team: Team, asked: int) -> BacklogJob | None:
         job = self._job(team, self._dice.choice(self._shapes.sizes), ARRIVING)
         return job if asked + job.size <= team.quota else None
 
-    def _borrower(self) -> Team:
-        return self._dice.choices(self._borrowers, [one.quota**2 for one in self._borrowers])[0]
+    def _borrower(self, dice: Random) -> Team:
+        return dice.choices(self._borrowers, [one.quota**2 for one in self._borrowers])[0]
 
     def _waiting(self, size: tuple[int, float]) -> BacklogJob:
-        return replace(self._job(self._borrower(), size, WAITING), age=self._dice.uniform(0, LONGEST_WAIT))
+        return replace(self._job(self._borrower(self._dice), size, WAITING), age=self._dice.uniform(0, LONGEST_WAIT))
 
     def _job(self, team: Team, size: tuple[int, float], priorities: dict[int, int]) -> BacklogJob:
-        dice, (gpus, seconds) = self._dice, size
+        return self._drawn(f"job-{next(self._numbers)}", self._dice, team, size, priorities)
+
+    def _drawn(
+        self, name: str, dice: Random, team: Team, size: tuple[int, float], priorities: dict[int, int]
+    ) -> BacklogJob:
+        gpus, seconds = size
         seconds, pods = min(max(seconds, 600), LIMITS[-1]), math.ceil(gpus / GPUS)
         pods = dice.choices((8, 16, 32), (60, 25, 15))[0] if pods == GPUS else pods
         while pods > 1 and pods * GPUS > team.quota:
             pods //= 2
         gpus, (cpu, memory) = min(gpus, GPUS), dice.choice(self._shapes.appetites)
         job = BacklogJob(
-            name=f"job-{next(self._numbers)}",
+            name=name,
             team=team.name,
             pods=pods,
             gpus=gpus,

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from random import Random
 from typing import Any
 
+from dra_bench.profiles import PlayProfile
 from dra_operator.host import OperatorHost
 from dra_operator.roles.scheduler.scheduling_thread import TURNS_PER_SECOND
 from dra_operator.settings import Settings
@@ -80,6 +81,8 @@ class _TimedLife(Life):
 
     def __init__(self, replica: Replica, settings: Settings, dice: Random) -> None:
         super().__init__(replica, settings, dice)
+        assert isinstance(replica, TimedReplica)
+        self._timed = replica
         self.monotonic = lambda: self.loop.time() + self.loop.in_turn()
 
     def wall_time(self) -> float:
@@ -88,13 +91,18 @@ class _TimedLife(Life):
     def run_on_copy(self, work: Callable[[], Any], done: Callable[[Any], None]) -> Callable[[], None]:
         results, loop, before = queue.SimpleQueue[Any](), self.loop, self.loop.in_turn()
 
-        def timed() -> tuple[Any, float]:
+        self._timed.forks += 1
+        profile = self._timed.profile
+
+        def timed() -> tuple[Any, Any, float]:
             # The CPU time of the copy starts at zero.
             loop.turn_began = -before
-            return work(), time.thread_time()
+            return *(profile.of_copy(work) if profile else (work(), None)), time.thread_time()
 
         OperatorHost.run_on_copy(self, timed, results.put)
-        result, seconds = results.get() or (None, 0.0)
+        result, found, seconds = results.get() or (None, None, 0.0)
+        if profile and found:
+            profile.add(found)
         loop.spent.copies += seconds
         end = loop.call_later(loop.in_turn() + seconds, done, result)
 
@@ -108,9 +116,11 @@ class _TimedLife(Life):
 
 
 class TimedReplica(Replica):
-    """`spent` is what its latest process has spent."""
+    """`spent` is what its latest process has spent. The work of its copies is added to the `profile`."""
 
     spent: CpuSeconds
+    forks = 0
+    profile: PlayProfile | None = None
 
     def new_life(self, settings: Settings, dice: Random) -> Life:
         life = _TimedLife(self, settings, dice)
