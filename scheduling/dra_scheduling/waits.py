@@ -25,6 +25,7 @@ class WaitKind(StrEnum):
     KARPENTERS_NODE = "KarpentersNode"
     INITIALIZED_CONDITION = "InitializedCondition"
     DEAD_NODE = "DeadNode"
+    REMOVAL = "Removal"
     REPLACEMENT = "Replacement"
     DRAIN = "Drain"
     MACHINE_DELETION = "MachineDeletion"
@@ -153,6 +154,16 @@ WAITS: dict[WaitKind, WaitRule] = {
         "also waits for `consolidateAfter`.",
         _BOOT_SECONDS,
         "from the last change of `Ready`",
+    ),
+    WaitKind.REMOVAL: WaitRule(
+        _CLAIM,
+        "the scheduler to remove its empty node, which was given up",
+        "The role `nodeclaims` taints the node. It deletes the NodeClaim after three times "
+        f"`{_BINDING}`, when all binds have ended, unless a pod has come.",
+        900.0,
+        "from when it was given up",
+        reason="RemovalTimeout",
+        remedy="see that a scheduler runs whose shard has both the NodeClaim and its node",
     ),
     WaitKind.REPLACEMENT: WaitRule(
         _CLAIM,
@@ -301,5 +312,7 @@ WAITS: dict[WaitKind, WaitRule] = {
         "`DRA_READY_SECONDS` sets a deadline for gangs, and Kubernetes evicts the pods of a dead node.",
     ),
 }
+BIND_WAITS = tuple(awaited for awaited, rule in WAITS.items() if rule.setting == _BINDING)
+"""The long waits through which one bind can go, one after the other."""
 OVERDUE_SECONDS = 3_600.0
 """A wait that has no deadline but a `remedy` is reported after so long."""

@@ -6,6 +6,7 @@ A node that took its pod and never started it is marked too, once that pod is ev
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import chain
 
 from msgspec.structs import replace
 
@@ -22,7 +23,7 @@ from dra_scheduling.nodeclaims.conditions import INITIALIZED, is_own
 from dra_scheduling.nodeclaims.kept_nodes import is_kept
 from dra_scheduling.nodeclaims.launch_failures import failure_at, is_counted, shortfall
 from dra_scheduling.nodeclaims.lifecycle import COUNTING_SECONDS, gate_begins
-from dra_scheduling.nodeclaims.unfit_mark import UnfitKind, UnfitMark, unfit_mark
+from dra_scheduling.nodeclaims.unfit_mark import UnfitMark, unfit_mark
 from dra_scheduling.provisioning.blocking_nodes import (
     broken_promise,
     empty_node,
@@ -39,6 +40,9 @@ from dra_scheduling.provisioning.pods_at_limits import PodsAtLimits
 from dra_scheduling.provisioning.topology.promised_domains import misplacement
 from dra_scheduling.state.unstarted_pods import StartMove
 from dra_scheduling.waits import WaitKind
+
+_Shape = tuple[PendingPod, Iterable[PendingPod]]
+"""A waiting pod, and those like it, which are only asked when they are needed."""
 
 
 def concerned_claims(view: DisruptionView, at_limits: PodsAtLimits) -> Mapping[str, NodeClaim]:
@@ -81,7 +85,7 @@ def _overdue_mark(view: DisruptionView, claim: NodeClaim, move: StartMove, since
         pod_uid="",
         message=message,
         fault="devices" if doubt.of_devices else "node",
-        kind=UnfitKind.OVERDUE,
+        is_overdue=True,
     )
 
 
@@ -125,7 +129,7 @@ def _mark(view: DisruptionView, claim: NodeClaim, *, since: str, now: str) -> Un
     kind = None if machine is None else cluster.inventory.instance_type(machine.instance_type)
     if kind is None or seconds_of(now) >= end or is_counted(kind, claim, failure_at(mark.awaited)):
         return None
-    return replace(mark, since=begun, kind=UnfitKind.KEPT)
+    return replace(mark, since=begun, is_kept=True)
 
 
 def _refusal_mark(
@@ -159,16 +163,15 @@ def _limits_mark(
     shapes = _unserved(view, claim, at_limits, served, now)
     with cluster.statement():
         context = Hosts(cluster, SearchBudget(), now, view.situation.without_hosts).context
-        firsts = (asked for pods in shapes if (asked := next(pods, None)))
-        broken = ((asked, why) for asked in firsts if (why := broken_promise(cluster, claim, asked, context)))
+        broken = ((asked, why) for asked, _ in shapes if (why := broken_promise(cluster, claim, asked, context)))
         if (found := next(broken, None)) is None:
             return None
-    _serve(view, claim, [iter(found[:1]), *_unserved(view, claim, at_limits, served, now)], served, now)
-    return replace(_mark_for(claim, node, *found, since), kind=UnfitKind.FILLS_LIMITS)
+    _serve(view, claim, [(found[0], ()), *shapes], served, now)
+    return replace(_mark_for(claim, node, *found, since), fills_limits=True)
 
 
 def _if_marked_for_limits(_: DisruptionView, claim: NodeClaim) -> NodeClaim | None:
-    return claim if (mark := unfit_mark(claim)) and mark.kind is UnfitKind.FILLS_LIMITS else None
+    return claim if (mark := unfit_mark(claim)) and mark.fills_limits else None
 
 
 def _is_stuck(claim: NodeClaim, now: str) -> bool:
@@ -179,7 +182,7 @@ def _is_stuck(claim: NodeClaim, now: str) -> bool:
 
 def _unserved(
     view: DisruptionView, claim: NodeClaim, at_limits: PodsAtLimits, served: set[str], now: str
-) -> list[Iterator[PendingPod]]:
+) -> list[_Shape]:
     """Return, for a few shapes, the pods at the limits that no other marked node makes way for."""
     cluster, node = view.cluster, claim.status.node_name
 
@@ -192,19 +195,19 @@ def _unserved(
 
     # The pod of the last mark comes first, since the sample may not have it again.
     known = at_limits.waiting(before.pod_uid) if (before := unfit_mark(claim)) else None
-    return [of_shape(pod) for pod in (known, *at_limits.sample(now)) if pod]
+    shapes = (of_shape(pod) for pod in (known, *at_limits.sample(now)) if pod)
+    return [(first, pods) for pods in shapes if (first := next(pods, None))]
 
 
-def _serve(
-    view: DisruptionView, claim: NodeClaim, shapes: Iterable[Iterator[PendingPod]], served: set[str], now: str
-) -> None:
+def _serve(view: DisruptionView, claim: NodeClaim, shapes: Iterable[_Shape], served: set[str], now: str) -> None:
     """Add to `served` the UIDs of the pods that a sound node in this one's place would take."""
     if (successor := as_promised(view.cluster, claim)) is None:
         return
     with view.cluster.statement():
         context = Hosts(view.cluster, SearchBudget(), now, view.situation.without_hosts).context
-        for pods in shapes:
-            for asked in pods:
+        for first, others in shapes:
+            # Two shapes may begin with the same pod.
+            for asked in chain(() if first.pod.metadata.uid in served else (first,), others):
                 if answer_of(successor, asked, context, reserves=True):
                     break
                 served.add(asked.pod.metadata.uid)

@@ -30,6 +30,8 @@ INSTANCE = "dra-scheduler.dev/instance"
 
 UNREGISTERED_TAINT = Taint(key="karpenter.sh/unregistered", effect="NoExecute")
 DISRUPTED_TAINT = Taint(key="karpenter.sh/disrupted", effect="NoSchedule")
+UNFIT_TAINT = Taint(key="dra-scheduler.dev/unfit", effect="NoSchedule")
+"""On an empty node that was given up, and that the role `nodeclaims` removes because no scheduler has."""
 DRIVERS_TAINT = "dra-scheduler.dev/drivers-not-ready"
 """The key of a start-up taint that is taken off a node once its DRA drivers have published."""
 DO_NOT_SYNC_TAINTS = "karpenter.sh/do-not-sync-taints"

@@ -7,6 +7,8 @@ from dra_scheduling.cluster.karpenter_initialization import awaited_resources
 from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.conditions import DRAINED, INITIALIZED, LAUNCHED, REGISTERED, is_own
+from dra_scheduling.nodeclaims.decision_annotations import handover_of
+from dra_scheduling.nodeclaims.handover import removal_deadline
 from dra_scheduling.nodeclaims.initialization import first_unmet
 from dra_scheduling.nodeclaims.karpenter_nodeclaims import REBOOTING, karpenter_unmet
 from dra_scheduling.nodeclaims.lifecycle import REVIEW_SECONDS, NodeClaimSituation
@@ -34,6 +36,8 @@ def _current_wait(at: NodeClaimSituation) -> CurrentWait | None:
         since = max(seconds_of(claim.metadata.deletion_timestamp), seconds_of(claim.since(DRAINED)))
         is_drained = claim.holds(DRAINED) or not at.nodes
         return CurrentWait(WaitKind.MACHINE_DELETION, since + OVERDUE_SECONDS) if is_drained else None
+    if (record := handover_of(claim)) is not None:
+        return CurrentWait(WaitKind.REMOVAL, removal_deadline(record).time)
     if claim.holds(INITIALIZED) or claim.holds(REBOOTING):
         return None
     if claim.holds(REGISTERED):

@@ -11,6 +11,8 @@ from dra_scheduling.model.metadata.format_versions import json_problem, versione
 
 RETRY_AFTER = "dra-scheduler.dev/disruption-retry-after"
 """On a NodeClaim whose disruption was given up: until when none is tried again (RFC 3339, UTC)."""
+PAUSE_SECONDS = 300.0
+"""So long the scheduler leaves such a node alone."""
 OF_NO_USE = "Unfit"
 """The reason of the one decision that the role `nodeclaims` makes: an empty node has missed its deadline."""
 
@@ -39,9 +41,10 @@ def record_of(claim: NodeClaim, annotation: str = DISRUPTION) -> DecisionRecord 
         return None
 
 
-def is_of_no_use(claim: NodeClaim) -> bool:
-    """Whether the role `nodeclaims` has given its node up, and the scheduler has yet to remove it."""
-    return not claim.metadata.is_deleting and (record := record_of(claim)) is not None and record.reason == OF_NO_USE
+def handover_of(claim: NodeClaim) -> DecisionRecord | None:
+    """Return the decision by which the role `nodeclaims` has given its node up, while that is yet to be removed."""
+    record = None if claim.metadata.is_deleting else record_of(claim)
+    return record if record is not None and record.reason == OF_NO_USE else None
 
 
 def as_replacement(claim: NodeClaim, record: DecisionRecord) -> NodeClaim:

@@ -13,6 +13,7 @@ from dra_scheduling.nodeclaims.conditions import (
     GIVEN_UP,
     LACKED_DEVICES,
     TERMINATION,
+    UNFIT_TAINT,
     is_own,
 )
 from dra_scheduling.nodeclaims.node_marks import mark_changes
@@ -30,7 +31,7 @@ def unmarking_patch(node: dict[str, Any], claim: NodeClaim | None = None) -> dic
             changes[cause] = spec["unschedulable"] = None
     # Karpenter has the same taint, but only it puts a finalizer on its nodes.
     is_ours = TERMINATION not in (meta.get("finalizers") or ()) if claim is None else is_own(claim)
-    keys = {DRIVERS_TAINT, DISRUPTED_TAINT.key} if is_ours else {DRIVERS_TAINT}
+    keys = {DRIVERS_TAINT, UNFIT_TAINT.key} | ({DISRUPTED_TAINT.key} if is_ours else set())
     if (others := [one for one in taints if one["key"] not in keys]) != taints:
         spec["taints"] = others
     if not (changes or spec):

@@ -97,6 +97,12 @@ class HandOver(msgspec.Struct, frozen=True, kw_only=True):
     notices: tuple[Notice]
 
 
+class TakeBack(msgspec.Struct, frozen=True, kw_only=True):
+    """The step that ends a handover with the node in place, unless the NodeClaim has changed meanwhile."""
+
+    notices: tuple[Notice]
+
+
 class Evict(msgspec.Struct, frozen=True, kw_only=True):
     """The step that evicts pods as far as budgets allow. Those in `forced` are deleted regardless.
 
@@ -116,4 +122,4 @@ class Release(msgspec.Struct, frozen=True):
     """The step that removes the finalizer: nothing is left to be done for the NodeClaim."""
 
 
-Step = Wait | ChangeNode | ChangeStatus | ChangeType | Delete | HandOver | Evict | Protect | Release
+Step = Wait | ChangeNode | ChangeStatus | ChangeType | Delete | HandOver | TakeBack | Evict | Protect | Release

@@ -4,7 +4,6 @@ Only the scheduler can tell, and only the role `nodeclaims` counts failures. So 
 as long as it is true, and the other gives the node up at the deadline.
 """
 
-from enum import StrEnum
 from typing import Literal
 
 import msgspec
@@ -19,25 +18,22 @@ FRESH_SECONDS = 120.0
 """So long a mark is believed, and then renewed. A scheduler that has stopped takes none back."""
 
 
-class UnfitKind(StrEnum):
-    """What sets a mark apart from that of a new node which refuses its pod. The annotation has it as a key."""
-
-    OVERDUE = "isOverdue"
-    """The node took the pod and never started it. The deadline has passed, and the pod is evicted."""
-    KEPT = "isKept"
-    """The failure is to be counted, but the node stays."""
-    FILLS_LIMITS = "fillsLimits"
-    """The node was not launched for the pod, but uses up its NodePool's limits. No failure is counted."""
-
-
 class UnfitMark(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, rename="camel"):
-    """Since when (RFC 3339, UTC) the node refuses which pod, why, and whether its devices or the node are at fault."""
+    """Since when (RFC 3339, UTC) the node refuses which pod, why, and whether its devices or the node are at fault.
+
+    At most one flag is set. The mark of a new node that refuses its pod has none.
+    """
 
     since: str
     pod_uid: str
     message: str
     fault: Literal["devices", "node"]
-    kind: UnfitKind | None = None
+    is_overdue: bool = False
+    """The node took the pod and never started it. The deadline has passed, and the pod is evicted."""
+    is_kept: bool = False
+    """The failure is to be counted, but the node stays."""
+    fills_limits: bool = False
+    """The node was not launched for the pod, but uses up its NodePool's limits. No failure is counted."""
     seen: str = ""
     """When the scheduler last wrote that this is still so."""
 
@@ -53,19 +49,13 @@ class UnfitMark(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, r
     @property
     def text(self) -> str:
         """The value of the annotation."""
-        fields = msgspec.to_builtins(self).items()
-        stored = dict((value, True) if key == "kind" else (key, value) for key, value in fields)
-        return versioned(msgspec.json.encode(stored).decode())
+        return versioned(msgspec.json.encode(self).decode())
 
 
 def unfit_mark(claim: NodeClaim) -> UnfitMark | None:
     """Return what is written on the NodeClaim, None where there is nothing that can be read."""
     text = claim.metadata.annotations.get(UNFIT, "")
-    if not text or json_problem(text):
-        return None
     try:
-        stored = msgspec.json.decode(text, type=dict[str, object])
-        kind = next((kind for kind in UnfitKind if stored.get(kind) is True), None)
-        return msgspec.convert(stored | {"kind": kind}, UnfitMark)
+        return None if not text or json_problem(text) else msgspec.json.decode(text, type=UnfitMark)
     except msgspec.DecodeError:
         return None

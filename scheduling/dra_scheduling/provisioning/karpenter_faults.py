@@ -2,7 +2,8 @@
 
 Karpenter sees that a node is dead or tainted, or that a device plugin offers too little, and launches another. That
 fails only at the NodePool's limit, where the faulty node may stay for ever: one that is not ready uses up the budget
-for its own removal, and `consolidateAfter: Never` keeps any other.
+for its own removal, and `consolidateAfter: Never` keeps any other. Of such nodes only so many go that sound ones in
+their place would take the waiting pods.
 
 It does not see the taints of DRA devices, nor how many devices serve an extended resource. There it counts on the
 faulty node, whatever the limit.
@@ -50,6 +51,13 @@ class _Fault(NamedTuple):
     only_at_limit_of: NodePool | None = None
 
 
+class _Served(NamedTuple):
+    """The UIDs of the pods that a node makes way for, and until when they count on it if nothing more is heard."""
+
+    pods: set[str]
+    until: float
+
+
 class FaultyNodes:
     """The NodeClaims whose node has such a fault, and since when each blocks a pod."""
 
@@ -57,6 +65,7 @@ class FaultyNodes:
         self.names: set[str] = set()
         """Their next step depends on whether pods are on their node."""
         self._blocking_since: dict[str, float] = {}
+        self._served: dict[str, _Served] = {}
 
     def step(self, at: NodeClaimSituation, pool: NodePool | None, waiting: Callable[[], Iterable[Pod]]) -> Step | None:
         """Return what a fault of the node means, None if nothing. `waiting` returns the pods that it would take."""
@@ -71,7 +80,7 @@ class FaultyNodes:
         self.names.add(claim.name)
         if not node.is_being_set_up and not at.is_empty:
             return None
-        cause = None if is_kept(claim, node) else next((fault for fault in faults if _blocks(fault, at, waiting)), None)
+        cause = None if is_kept(claim, node) else self._cause(at, faults, waiting)
         if cause is None:
             return at.next_review.then(restored_step(node))
         self._blocking_since[claim.name] = since
@@ -86,13 +95,40 @@ class FaultyNodes:
         """Forget a NodeClaim."""
         self.names.discard(claim.name)
         self._blocking_since.pop(claim.name, None)
+        self._served.pop(claim.name, None)
+
+    def _cause(
+        self, at: NodeClaimSituation, faults: Iterable[_Fault], waiting: Callable[[], Iterable[Pod]]
+    ) -> _Fault | None:
+        """Return the first fault that blocks a pod, and note for which pods the node makes way."""
+        for fault in faults:
+            pool = fault.only_at_limit_of
+            if pool is not None and not _is_at_limit(pool, at.claim):
+                continue
+            pods = [pod for pod in waiting() if _selects_its_like(pod, at.nodes[0])]
+            # Where Karpenter counts on faulty nodes, it launches none before the last of them is gone.
+            if pool is not None:
+                served = {uid for uids, until in self._served.values() if not at.is_over(until) for uid in uids}
+                pods = [pod for pod in pods if pod.metadata.uid not in served]
+            if blocked := list(filter(fault.keeps_off, pods)):
+                # A node that is handed over is not asked again, and its removal may hang.
+                until = seconds_of(at.now) + WaitKind.REMOVAL.seconds
+                self._served[at.claim.name] = _Served(_taken_by_sound(at.claim, (*blocked, *pods)), until)
+                return fault
+        return None
 
 
-def _blocks(fault: _Fault, at: NodeClaimSituation, waiting: Callable[[], Iterable[Pod]]) -> bool:
-    pool = fault.only_at_limit_of
-    if pool is not None and not _is_at_limit(pool, at.claim):
-        return False
-    return any(fault.keeps_off(pod) and _selects_its_like(pod, at.nodes[0]) for pod in waiting())
+def _taken_by_sound(claim: NodeClaim, pods: Iterable[Pod]) -> set[str]:
+    """Return the UIDs of the pods that a sound machine would take together, if they come in this order."""
+    room, taken = Counter(machine_room(claim)), set[str]()
+    for pod in pods:
+        if pod.metadata.uid not in taken and pod_requests(pod).has_room_in(room):
+            taken.add(pod.metadata.uid)
+            room.subtract(pod_requests(pod).amounts)
+            # Nothing here says how many devices its claims leave.
+            if pod.spec.resource_claims:
+                break
+    return taken
 
 
 def _selects_its_like(pod: Pod, node: Node) -> bool:

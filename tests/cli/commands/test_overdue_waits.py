@@ -9,8 +9,10 @@ from dra_cases.command import dra
 from dra_cli.commands.doctor.stranded_checks import failing_types, overdue_binds, overdue_nodeclaims, overdue_starts
 from dra_operator.settings import Settings
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.nodeclaims.decision_annotations import OF_NO_USE, DecisionRecord
 from dra_scheduling.wire import read, read_as
 
 JOINED = "2030-01-01T00:00:00Z"
@@ -47,6 +49,16 @@ def test_doctor_names_nodeclaims_that_wait_beyond_their_deadline(claim, slices, 
     objects = map(read, manifests(world))
 
     assert [one.message for one in overdue_nodeclaims(objects, SETTINGS, after(minutes))] == said
+
+
+@pytest.mark.parametrize(("minutes", "late"), [(15, []), (16, [("c",)])])
+def test_doctor_names_a_node_that_was_given_up_and_that_no_scheduler_removes(minutes, late):
+    record = DecisionRecord(reason=OF_NO_USE, message="it is broken", since=JOINED, node_claims=("c",))
+    conditions = [*UP, {"type": "Initialized", "status": "True"}]
+    claim = OURS | {"status": {"conditions": conditions}, "metadata": {"annotations": {DISRUPTION: record.text}}}
+    objects = map(read, manifests({"nodes": {"n": NODE}, "nodeclaims": {"c": claim}}))
+
+    assert [found.details for found in overdue_nodeclaims(objects, SETTINGS, after(minutes))] == late
 
 
 def test_doctor_names_a_type_while_it_is_avoided_for_its_nodes():

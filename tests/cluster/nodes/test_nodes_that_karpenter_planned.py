@@ -16,7 +16,9 @@ from dra_cluster.world import NODES, World
 from dra_controlplane.client import path_of
 from dra_controlplane.waiting import clock
 from dra_kube.api import Json
+from dra_scheduling.nodeclaims.conditions import UNFIT_TAINT
 from dra_scheduling.nodeclaims.lifecycle import REVIEW_SECONDS
+from dra_scheduling.waits import WaitKind
 
 PHASE_SECONDS = 40
 DEADLINE_SECONDS = 3 * PHASE_SECONDS
@@ -102,7 +104,7 @@ class Theirs:
 @pytest.fixture
 def theirs(world: World, operators: Operators, machines: Machines, nodeclaims: RunningOperator) -> Iterator[Theirs]:
     nodeclaims.kill()
-    times = dict.fromkeys(("gate_timeout_seconds", "registration_timeout_seconds"), str(PHASE_SECONDS))
+    times = {f"{phase}_timeout_seconds": str(PHASE_SECONDS) for phase in ("gate", "registration", "binding")}
     operator = operators.add("impatient", roles="nodeclaims", account="dra-nodeclaims", **times)
     operator.run()
     yield Theirs(machines)
@@ -226,6 +228,29 @@ def test_it_stays_for_a_pod_that_is_bound_while_it_is_given_up(theirs: Theirs, p
 
     assert theirs.machines.get(theirs.name)
     theirs.world.told(theirs.name, "DisruptionGivenUp", "there are pods on it again")
+
+
+@pytest.mark.parametrize("is_bound", [False, True])
+def test_without_a_scheduler_it_is_closed_and_goes_unless_a_bind_was_on_its_way(
+    theirs: Theirs, scheduler: RunningOperator, *, is_bound: bool
+) -> None:
+    tainted_at_the_limit(theirs)
+    theirs.ask()
+    scheduler.kill()
+    clock().sleep(DEADLINE_SECONDS + WaitKind.REMOVAL.seconds + 5)
+    theirs.world.told(theirs.name, "RemovalTimeout", "no scheduler has removed")
+    assert UNFIT_TAINT.key in theirs.machines.taints(theirs.name)
+
+    if is_bound:
+        theirs.run_other(is_job=False)
+    clock().sleep(3 * PHASE_SECONDS)
+
+    if is_bound:
+        assert theirs.machines.get(theirs.name)
+        assert UNFIT_TAINT.key not in theirs.machines.taints(theirs.name)
+        theirs.world.told(theirs.name, "DisruptionGivenUp", "there are pods on it again")
+    else:
+        theirs.goes("Disrupted", "is at its limit")
 
 
 def test_its_time_begins_when_it_is_empty(theirs: Theirs) -> None:

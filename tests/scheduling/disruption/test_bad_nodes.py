@@ -22,13 +22,15 @@ from dra_scheduling.disruption import (
     WhatIfOptions,
     next_decision,
 )
+from dra_scheduling.disruption.unfit_removal import removal_steps
 from dra_scheduling.inventory.nominations import NOMINATED_PODS
 from dra_scheduling.inventory.replacements import DISRUPTION, UNFIT
+from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.instancetypes import InstanceTypeStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.nodeclaims.decision_annotations import OF_NO_USE, DecisionRecord, annotated
-from dra_scheduling.nodeclaims.unfit_mark import UnfitKind, unfit_mark
+from dra_scheduling.nodeclaims.unfit_mark import unfit_mark
 
 ONE_AT_A_TIME = {"budgets": [{"nodes": "1"}]}
 FAILED_AT = seconds_of(NOW) - 7200
@@ -181,6 +183,21 @@ def test_a_node_that_was_given_up_stays_while_it_is_in_another_shard_than_its_no
     assert disruptor.steps(seconds_of(NOW), is_quiet=False) == ()
 
 
+@pytest.mark.parametrize(("said", "expected"), [("Ready", [Reopen]), ("DisruptionReason", []), ("Rebooting", [])])
+def test_a_node_that_stays_keeps_the_taint_that_karpenter_has_set(said: str, expected: list[type]) -> None:
+    fleet = Fleet()
+    fleet.node("a", group="karpenter.test", taints=[{"key": "karpenter.sh/disrupted", "effect": "NoSchedule"}])
+    claim = fleet.claim_of("a")
+    conditions = (*claim.status.conditions, Condition(type=said, status="True"))
+    fleet.cluster.apply(replace(claim, status=replace(claim.status, conditions=conditions)))
+    give_up(fleet, "a")
+    fleet.pod("late", "a")
+
+    steps = removal_steps(DisruptionView(fleet.cluster), seconds_of(NOW))
+
+    assert list(map(type, steps)) == [*expected, AbandonDecision]
+
+
 def test_a_node_in_another_zone_than_promised_is_marked_only_for_a_pod_that_minds() -> None:
     fleet = new_node("1m", 10)
     relabel(fleet, "a", {ZONE: "zone-b"})
@@ -217,7 +234,7 @@ def test_a_protected_node_is_marked_as_kept_until_its_failure_is_counted_or_cann
     fleet = new_node("1m", 0, BROKEN)
     fleet.mark("a", do_not_disrupt="true")
     assert marks(fleet) == marks(fleet, after=900) == {"a": "node"}
-    assert unfit_mark(fleet.claim_of("a")).kind is UnfitKind.KEPT
+    assert unfit_mark(fleet.claim_of("a")).is_kept
 
     if is_counted:
         status = InstanceTypeStatus(registration_failures=1, registration_retry_after=time_of(seconds_of(NOW) + 1200))

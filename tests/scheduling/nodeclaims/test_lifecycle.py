@@ -39,7 +39,7 @@ from dra_scheduling.nodeclaims import (
 )
 from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, UNREGISTERED_TAINT
 from dra_scheduling.nodeclaims.current_wait import overdue_wait
-from dra_scheduling.nodeclaims.unfit_mark import UnfitKind, UnfitMark, unfit_mark
+from dra_scheduling.nodeclaims.unfit_mark import UnfitMark, unfit_mark
 from dra_scheduling.waits import WaitKind
 from dra_scheduling.wire import read_as
 
@@ -665,10 +665,8 @@ def with_plugin(amount: str) -> Node:
     return replace(offering("example.com/gpu", amount), metadata=machine(labels=OPEN).metadata)
 
 
-def marked(
-    of: NodeClaim, fault: str, since: str = NOW, seen: str = "2026-01-01T00:15:00Z", kind: UnfitKind | None = None
-) -> NodeClaim:
-    mark = UnfitMark(since=since, pod_uid="uid-p", message="it does not", fault=fault, seen=seen, kind=kind)
+def marked(of: NodeClaim, fault: str, since: str = NOW, seen: str = "2026-01-01T00:15:00Z", **flags: bool) -> NodeClaim:
+    mark = UnfitMark(since=since, pod_uid="uid-p", message="it does not", fault=fault, seen=seen, **flags)
     return replace(of, metadata=replace(of.metadata, annotations={**of.metadata.annotations, UNFIT: mark.text}))
 
 
@@ -714,23 +712,23 @@ def test_a_mark_that_no_scheduler_renews_costs_neither_the_node_nor_its_type() -
 
 
 @pytest.mark.parametrize(
-    ("flag", "kind"),
+    ("flag", "flags"),
     [
-        ("", None),
-        ('"isOverdue":true,', UnfitKind.OVERDUE),
-        ('"isKept":true,', UnfitKind.KEPT),
-        ('"fillsLimits":true,', UnfitKind.FILLS_LIMITS),
+        ("", {}),
+        ('"isOverdue":true,', {"is_overdue": True}),
+        ('"isKept":true,', {"is_kept": True}),
+        ('"fillsLimits":true,', {"fills_limits": True}),
     ],
 )
-def test_the_kind_of_a_mark_is_stored_as_a_flag(flag: str, kind: UnfitKind | None) -> None:
-    of = marked(claim(), "node", seen=NOW, kind=kind)
+def test_the_kind_of_a_mark_is_stored_as_a_flag(flag: str, flags: dict[str, bool]) -> None:
+    of = marked(claim(), "node", seen=NOW, **flags)
 
     assert f'"fault":"node",{flag}"seen":' in of.metadata.annotations[UNFIT]
-    assert unfit_mark(of).kind is kind
+    assert unfit_mark(of).text == of.metadata.annotations[UNFIT]
 
 
 def test_an_unfit_node_that_is_kept_is_only_counted() -> None:
-    of = marked(registered(condition("Initialized"), drivers=""), "node", kind=UnfitKind.KEPT)
+    of = marked(registered(condition("Initialized"), drivers=""), "node", is_kept=True)
     at = replace(situation(of, machine(labels=OPEN), now="2026-01-01T00:16:00Z"), is_needed=lambda: True)
 
     assert next_step(replace(at, instance_type=TYPE)).failure is Failure.REGISTRATION

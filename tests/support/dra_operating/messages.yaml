@@ -402,6 +402,7 @@ events:
     ResourceTimeout, DRADriverPoolsTimeout, DevicesMissingTimeout: The node's device plugin or DRA driver has not offered its devices in time, or none that serve its pod. Correct the driver or the InstanceType.
     UnfitNodeTimeout: The empty node has refused its pod for too long, because of a taint, a label or another difference from its InstanceType. Correct what the Event names.
     FaultyNodeTimeout: A fault of a node that Karpenter planned has [kept a pod from getting another node](../nodes/karpenter.md#find-out-why-no-node-comes) for too long, so the node is deleted or cordoned.
+    RemovalTimeout: No scheduler has removed an empty node that was given up, so the role `nodeclaims` [does that](limits.md#waits). Check that one runs, and that NodeClaim and node are in the same shard.
     NodePoolLimitExceeded: The node is not launched, because its NodePool would exceed its limits.
     ServedByDRA: The empty node has DRA devices instead of the resource that Karpenter waits for, so the scheduler has marked it as initialized.
     NodeGone, MachineDeleted: The node or its machine was deleted by something else, so the NodeClaim is deleted too.

@@ -22,7 +22,8 @@ from dra_operator.roles.scheduler.writers.idle_conditions import IdleConditionWr
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
-from dra_scheduling.disruption.execution import Close, MarkClosed, _closed_or_open
+from dra_scheduling.disruption import Close, MarkClosed
+from dra_scheduling.disruption.execution import _closed_or_open
 from dra_scheduling.jobs.members.remainder_terms import RemainderTerms
 from dra_scheduling.jobs.sources.kueue_workloads import _why_stopped
 from dra_scheduling.model.crds.holds import COOLDOWN, QUEUE_SPEC, HoldSetSpec

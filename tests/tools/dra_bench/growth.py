@@ -31,7 +31,7 @@ from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler import UNLIMITED, Scheduler
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.queue_positions import find_positions
-from dra_scheduling.disruption.execution import MarkNodeClaim
+from dra_scheduling.disruption import MarkNodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import KubernetesObject, read

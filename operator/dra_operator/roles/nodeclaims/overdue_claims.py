@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 
 from dra_operator.metrics import OVERDUE_NODECLAIMS
+from dra_scheduling.inventory.replacements import is_to_go
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims import NodeClaimSituation
 from dra_scheduling.nodeclaims.conditions import INITIALIZED
@@ -13,7 +14,7 @@ from dra_scheduling.waits import WAITS
 
 def is_under_way(claim: NodeClaim) -> bool:
     """Whether the NodeClaim is coming or going, and so may become overdue."""
-    return claim.metadata.is_deleting or not claim.holds(INITIALIZED)
+    return is_to_go(claim) or not claim.holds(INITIALIZED)
 
 
 def show_overdue(claims: Iterable[NodeClaim], situation: Callable[[NodeClaim], NodeClaimSituation]) -> bool:

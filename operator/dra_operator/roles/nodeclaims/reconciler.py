@@ -36,6 +36,7 @@ from dra_scheduling.nodeclaims import (
     Protect,
     Release,
     Step,
+    TakeBack,
     Wait,
 )
 from dra_scheduling.nodeclaims.conditions import DEVICES_AS_PROMISED, DRAINED, INITIALIZED, REGISTERED
@@ -54,7 +55,7 @@ IRREVERSIBLE = frozenset(
 )
 """What a NodeClaim says before its node is given up or its machine is taken away."""
 TIMEOUTS = {rule.reason: awaited for awaited, rule in WAITS.items() if rule.reason}
-Write = ChangeNode | ChangeStatus | ChangeType | Delete | HandOver | Protect | Release
+Write = ChangeNode | ChangeStatus | ChangeType | Delete | HandOver | TakeBack | Protect | Release
 
 _log = log("nodeclaims")
 start_at_zero(NODECLAIM_STEPS, (one.__name__ for one in get_args(Step) if one is not Wait))
@@ -118,6 +119,8 @@ class Stepper:
                 await self._writer.delete(claim)
             case HandOver():
                 await self._writer.hand_over(claim, step)
+            case TakeBack():
+                await self._writer.take_back(claim)
             case Protect() | Release():
                 await self._writer.hold(claim, is_held=isinstance(step, Protect))
 

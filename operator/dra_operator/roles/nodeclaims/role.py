@@ -39,6 +39,7 @@ from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.nodeclaims import ChangeType, Step, Wait, is_own
 from dra_scheduling.nodeclaims.conditions import CONSOLIDATABLE, OWN_GROUP
+from dra_scheduling.nodeclaims.handover import handover_step
 from dra_scheduling.nodeclaims.lifecycle import REVIEW_SECONDS
 from dra_scheduling.nodeclaims.observed_room import doubt_times, doubted, observed_with, settles_at
 from dra_scheduling.provisioning.nodepool_limits import SUPPLY
@@ -303,7 +304,14 @@ class NodeClaimsRole:
 
     def _next_step(self, claim: NodeClaim) -> tuple[Step, InstanceType | None]:
         at = self._situation(claim)
-        instance_type = at.instance_type
+        handover = handover_step(at) if self._mode.creates else Wait()
+        if not isinstance(handover, Wait):
+            return handover, at.instance_type
+        step, instance_type = self._life_cycle_step(at)
+        return handover.then(step), instance_type
+
+    def _life_cycle_step(self, at: nodeclaims.NodeClaimSituation) -> tuple[Step, InstanceType | None]:
+        claim, instance_type = at.claim, at.instance_type
         if not (is_own(claim) and self._mode.creates):
             step = self._foreign.step(at)
             if isinstance(step, ChangeType):

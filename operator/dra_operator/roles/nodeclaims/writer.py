@@ -181,6 +181,11 @@ class StepWriter:
         with suppress(MissingError):
             await patch_as_seen(self._api, claim, {"metadata": {"annotations": {DISRUPTION: record.text}}})
 
+    async def take_back(self, claim: NodeClaim) -> None:
+        """Remove the decision that the node goes, unless the NodeClaim has changed meanwhile."""
+        with suppress(MissingError):
+            await patch_as_seen(self._api, claim, {"metadata": {"annotations": {DISRUPTION: None}}})
+
     async def hold(self, claim: NodeClaim, *, is_held: bool) -> None:
         """Put the finalizer on the NodeClaim, or take it off."""
         others = [name for name in claim.metadata.finalizers if name != TERMINATION]

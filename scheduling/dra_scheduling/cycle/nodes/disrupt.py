@@ -22,15 +22,16 @@ from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.disruption import DisruptionView, Ineligible, MarkUnfit, Stay, Step, WhatIfOptions
-from dra_scheduling.disruption.execution import GIVEN_UP, unfit_steps
+from dra_scheduling.disruption.execution import GIVEN_UP
 from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.disruption.replacement_pods import SuccessorsState
 from dra_scheduling.disruption.unfit_nodes import changed_marks, concerned_claims
+from dra_scheduling.disruption.unfit_removal import removal_steps
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import REPLACEMENT, Hold
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, has_taint
-from dra_scheduling.nodeclaims.decision_annotations import is_of_no_use
+from dra_scheduling.nodeclaims.decision_annotations import handover_of
 from dra_scheduling.provisioning.pending_changes import VanishedPool
 from dra_scheduling.provisioning.pods_at_limits import PodsAtLimits
 
@@ -203,7 +204,7 @@ class Disruptor(LoopPart):
 
     def _claim_changed(self, name: str) -> None:
         """Close a node as soon as it is given up."""
-        if (claim := self._cluster.inventory.claims.get(name)) is not None and is_of_no_use(claim):
+        if (claim := self._cluster.inventory.claims.get(name)) is not None and handover_of(claim):
             self._carries_at = 0.0
 
     @cached_property
@@ -222,20 +223,24 @@ class Disruptor(LoopPart):
             return ()
         self._carries_at = now + (CARRY_SECONDS if is_carrying else self._interval)
         view = DisruptionView(self._cluster, awaited, self._cache, time_of(now // 1), self._gate_seconds)
-        # No deadline here: what was decided is not to be given up because a search took long.
-        marks, options = self._marks(view, now), WhatIfOptions(now=time_of(now // 1))
+        of_unfit = (*self._removals(view, now), *self._marks(view, now))
         if not self._removes_nodes:
-            if removals := unfit_steps(view, options):
-                self._carries_at = now + CARRY_SECONDS
-            return (*removals, *marks)
+            return of_unfit
         self._successors.look(view, now)
-        steps = (*disruption.next_steps(view, options), *marks)
+        # No deadline here: what was decided is not to be given up because a search took long.
+        steps = (*disruption.next_steps(view, WhatIfOptions(now=time_of(now // 1))), *of_unfit)
         confirmed = self._confirmed(steps, now)
         # Successors will need room that others must not be moved to meanwhile.
         if self._successors.are_expected or (steps and is_deciding):
             self._decides_at = now + CARRY_SECONDS
             return confirmed
         return self._decided(view, now) if is_deciding else confirmed
+
+    def _removals(self, view: DisruptionView, now: float) -> tuple[Step, ...]:
+        """Return the next steps for the nodes that were given up. Each leads to another."""
+        if steps := tuple(removal_steps(view, now // 1)):
+            self._carries_at = now + CARRY_SECONDS
+        return steps
 
     def _marks(self, view: DisruptionView, now: float) -> tuple[Step, ...]:
         """Compare the next few empty nodes: all nodes of a large gang may stand empty while it waits for the last."""

@@ -175,3 +175,19 @@ cases:
     - {world: {pods: {plain: {runs: n}, monitor: {runs: n, daemon: d}}}}
     - {world: {slices: *published}}
     - {world: {}, gone: {pods: [plain]}, finished: [c]}
+  a node that was given up and that no scheduler removes is closed, and goes when all binds have ended:
+    - world:
+        nodeclaims:
+          c: &handed-over
+            <<: *theirs
+            metadata:
+              annotations:
+                dra-scheduler.dev/disruption: '{"reason": "Unfit", "message": "", "since": "2020-01-01T00:00:00Z", "nodeClaims": ["c"]}'
+        nodes: {n: *open}
+      mode: gate
+    - {world: {}, mode: own, gated: true}
+    - world: {nodes: {n: &long-closed {<<: *open, spec: {taints: [{key: dra-scheduler.dev/unfit, effect: NoSchedule, timeAdded: "2020-01-01T01:00:00Z"}]}}}}
+      gated: true
+      claims: []
+  but it is opened again for a pod that has come:
+    - {world: {nodeclaims: {c: *handed-over}, nodes: {n: *long-closed}, pods: {late: {runs: n}}}, mode: own}
