@@ -4,7 +4,7 @@ import asyncio
 import re
 import socket
 import ssl
-from contextlib import suppress
+from contextlib import closing, suppress
 
 import pytest
 
@@ -40,7 +40,8 @@ class Request:
 class Server:
     """Hands each request to the test."""
 
-    def __init__(self):
+    def __init__(self, tls):
+        self.tls = tls
         self.requests = asyncio.Queue()
         self.connections = {}
 
@@ -54,6 +55,15 @@ class Server:
                 self.requests.put_nowait(Request(head, body, writer, ended))
         writer.transport.abort()
 
+    async def serve_as_socks_proxy(self, reader, writer):
+        """Answers in the same loop as `serve`, so that answers arrive in the order in which they are sent."""
+        await reader.readexactly(3)
+        writer.write(b"\x05\x00")
+        await reader.readexactly(10)
+        writer.write(b"\x05\x00\x00\x01" + bytes(6))
+        await writer.start_tls(self.tls)
+        await self.serve(reader, writer)
+
 
 @pytest.fixture(scope="module")
 def authority(tmp_path_factory):
@@ -62,7 +72,8 @@ def authority(tmp_path_factory):
 
 @pytest.fixture
 async def server(authority):
-    tls, server = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), Server()
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    server = Server(tls)
     tls.load_cert_chain(*authority.server("server"))
     async with await asyncio.start_server(server.serve, "127.0.0.1", 0, ssl=tls) as listener:
         server.port = listener.sockets[0].getsockname()[1]
@@ -73,15 +84,18 @@ async def server(authority):
 
 
 @pytest.fixture
-async def transport(server, authority, monkeypatch):
+async def transport(request, server, authority, monkeypatch):
     monkeypatch.setattr(client, "CONNECTIONS", LIMIT)
-    transport = SessionTransport(connection_to(server.port, authority))
-    yield transport
-    await transport.close()
+    with closing(await asyncio.start_server(server.serve_as_socks_proxy, "127.0.0.1", 0)) as proxy:
+        url = f"socks5://127.0.0.1:{proxy.sockets[0].getsockname()[1]}"
+        way = {"proxy_url": url} if getattr(request, "param", None) == "socks5" else {}
+        transport = SessionTransport(connection_to(server.port, authority, **way))
+        yield transport
+        await transport.close()
 
 
-def connection_to(port, authority):
-    cluster = ClusterEntry(server=f"https://127.0.0.1:{port}", certificate_authority=str(authority.certificate))
+def connection_to(port, authority, **way):
+    cluster = ClusterEntry(server=f"https://127.0.0.1:{port}", certificate_authority=str(authority.certificate), **way)
     context = Context(cluster=cluster, user=UserEntry(token="secret"))  # noqa: S106
     return Connection(context, lambda: context)
 
@@ -215,6 +229,7 @@ async def test_an_answer_too_many_goes_to_no_other_request(transport, server):
     assert await gets_its_own_answer(transport, server)
 
 
+@pytest.mark.parametrize("transport", ["direct", "socks5"], indirect=True)
 @pytest.mark.parametrize("stray", [whole(b'{"stray":1}'), whole(b'{"stray":1}')[:-3]], ids=["whole", "begun"])
 async def test_an_answer_on_an_idle_connection_goes_to_no_request(transport, server, stray):
     kept, held = [await answered(transport, server, b"") for _ in range(2)]
