@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 from functools import lru_cache
 
 from dra_scheduling.model.expiry import expiring
-from dra_scheduling.model.metadata.timestamps import moment_of
+from dra_scheduling.model.metadata.timestamps import timestamp_of
 from kube_cel.functions.times import duration_nanoseconds
 
 _NUMBER = re.compile(r"[+-]?(\d+(\.\d*)?|\.\d+)", re.ASCII)
@@ -14,17 +14,12 @@ _MOST_NANOSECONDS = 2**63 - 1
 _LONGEST_TEXT = 256
 _FIRST_SECOND, _LAST_SECOND = -62_135_596_800, 253_402_300_799
 """Of the years 1 and 9999. A number in a stored object may lie beyond them."""
+_parsed = expiring(lru_cache(maxsize=4_096)(timestamp_of))
 
 
 def seconds_of(time: str) -> float:
     """Return the seconds since 1970 of RFC 3339 text; 0 for what is none, such as a time that was never set."""
     return _parsed(time) if time and len(time) <= _LONGEST_TEXT else 0.0
-
-
-@expiring
-@lru_cache(maxsize=4_096)
-def _parsed(time: str) -> float:
-    return moment.timestamp() if (moment := moment_of(time)) else 0.0
 
 
 def time_of(seconds: float) -> str:

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_scheduling.model.metadata.timestamps import moment_of
+from dra_scheduling.model.metadata.timestamps import timestamp_of
 from dra_scheduling.model.pods import GPU_IDLE, Pod, PodCondition
 
 PROOF_SECONDS = 900.0
@@ -55,8 +55,8 @@ def idle_spell(pod: Pod) -> IdleSpell | None:
     said = idle_condition(pod)
     if said is None or said.status != "True" or not pod.spec.node_name or pod.is_finished:
         return None
-    spell = IdleSpell(_seconds(said.last_transition_time), _seconds(said.last_probe_time or ""))
-    return spell if 0 < _seconds(pod.status.start_time) <= spell.since <= spell.proved else None
+    spell = IdleSpell(timestamp_of(said.last_transition_time), timestamp_of(said.last_probe_time or ""))
+    return spell if 0 < timestamp_of(pod.status.start_time) <= spell.since <= spell.proved else None
 
 
 def pod_idle_since(pod: Pod, now: float) -> float | None:
@@ -81,7 +81,3 @@ def differs_only_in_proof(before: Pod, pod: Pod) -> bool:
         return False
     before = replace(before, metadata=replace(before.metadata, resource_version=pod.metadata.resource_version))
     return with_idle_spell(before, None) == with_idle_spell(pod, None)
-
-
-def _seconds(time: str) -> float:
-    return moment.timestamp() if (moment := moment_of(time)) else 0.0

@@ -13,3 +13,8 @@ def moment_of(text: str) -> datetime | None:
         return datetime.fromisoformat(text) if _TIME.fullmatch(text) else None
     except ValueError:
         return None
+
+
+def timestamp_of(text: str) -> float:
+    """Return the seconds since 1970, or 0 for text that is no time. `basics.times.seconds_of` caches them."""
+    return moment.timestamp() if (moment := moment_of(text)) else 0.0
