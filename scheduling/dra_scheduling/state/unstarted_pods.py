@@ -51,26 +51,26 @@ def may_be_pulling(node: Node) -> bool:
     return version is None or (int(version[1]), int(version[2])) < REPORTS_BEFORE_PULL
 
 
-class UnstartedPod(Value, frozen=True):
-    """A pod that is beyond its `deadline`. `controller` is a `controller_name`."""
-
-    pod: ObjectKey
-    node: str
-    controller: str
-    deadline: float
-    evicted_at: float = 0.0
-    told: str = ""
-    """The message of its last Event."""
-
-
-class StartMove(Value, frozen=True):
-    """The eviction of such a pod. In a trial it has neither a `deadline` nor the time of its eviction."""
+class MissedStart(Value, frozen=True):
+    """A node has not started a pod by its `deadline`. `controller` is a `controller_name`."""
 
     pod: ObjectKey
     node: str
     controller: str
     deadline: float = 0.0
     evicted_at: float = 0.0
+
+
+class UnstartedPod(MissedStart, frozen=True):
+    """A pod that is still beyond its deadline."""
+
+    told: str = ""
+    """The message of its last Event."""
+
+
+class StartMove(MissedStart, frozen=True):
+    """The eviction of such a pod. In a trial it has neither a `deadline` nor the time of its eviction."""
+
     closed_until: float = 0.0
     """Until when the node is refused to the controller's pods; 0 once it is open."""
     has_helped: bool = False
@@ -173,7 +173,7 @@ class UnstartedPods:
         if not self._is_outdated:
             return
         self._is_outdated, self._nodes_of, self._by_namespace = False, {}, {}
-        entries: tuple[StartMove | UnstartedPod, ...] = (*self.moved.values(), *self.overdue.values())
+        entries: tuple[MissedStart, ...] = (*self.moved.values(), *self.overdue.values())
         for entry in sorted(entries, key=lambda entry: entry.deadline):
             self._nodes_of.setdefault(entry.controller, set()).add(entry.node)
             self._by_namespace.setdefault(entry.pod.namespace, {})[entry.node] = entry.deadline
