@@ -11,9 +11,11 @@ member.
 
 from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from itertools import takewhile
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -85,6 +87,7 @@ class HeldReplacements(LoopPart):
         cluster.repairs.is_on = seconds > 0
         self._placeless: dict[JobKey, dict[str, Hold]] = {}
         """By gang and member, the holds of which no place is left. They only make the gang's other holds last."""
+        self._placeless_ends: KeyedHeap[JobKey, float] = KeyedHeap()
         for hold in state.placeless:
             self._lose_place(hold)
         cluster.jobs.group_watchers.append(self._touch)
@@ -105,7 +108,8 @@ class HeldReplacements(LoopPart):
         """Take note of the time. The book ends its own holds, and a review ends those without a place."""
         self._now = now
         if self._placeless:
-            self._changed.update(key for key, end in self._placeless_ends() if end <= now)
+            ended = takewhile(lambda timer: timer[0] <= now, self._placeless_ends.in_order())
+            self._changed.update(key for _, key in ended)
         while self._deleted and self._deleted[oldest := next(iter(self._deleted))] + COLLECTION_SECONDS < now:
             del self._deleted[oldest]
 
@@ -113,16 +117,12 @@ class HeldReplacements(LoopPart):
         """Return now if a gang with holds has changed, or else when holds without a place end."""
         if self._changed:
             return 0.0
-        return min(end for _, end in self._placeless_ends()) if self._placeless else None
-
-    def _placeless_ends(self) -> Iterator[tuple[JobKey, float]]:
-        """Yield the end of one hold for each gang, since its holds end together."""
-        return ((key, next(iter(holds.values())).until or 0.0) for key, holds in self._placeless.items())
+        return self._placeless_ends.peek()[0] if self._placeless else None
 
     def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
         """Review all gangs when this replica begins to lead."""
         self._is_leading = self._is_taking_over = is_leading
-        self._placeless.clear()
+        self._placeless, self._placeless_ends = {}, KeyedHeap()
 
     @hears(Pod, ResourceClaim, ScalableObject, BatchJob, KueueWorkload, foreign=False)
     def before_change(self, change: ObservedChange) -> ClusterEvent | None:
@@ -286,15 +286,25 @@ class HeldReplacements(LoopPart):
             self._changed.add(key)
 
     def _lose_place(self, hold: Hold) -> None:
-        self._placeless.setdefault(JobKey(*hold.beneficiary), {})[hold.id] = replace(hold, allocations={})
+        key = JobKey(*hold.beneficiary)
+        self._placeless.setdefault(key, {})[hold.id] = replace(hold, allocations={})
+        self._note_placeless_end(key)
 
     def _forget_placeless(self, hold: Hold) -> bool:
         key = JobKey(*hold.beneficiary)
-        was_there = self._placeless.get(key, {}).pop(hold.id, None) is not None
-        if was_there and not self._placeless[key]:
+        if self._placeless.get(key, {}).pop(hold.id, None) is None:
+            return False
+        if self._placeless[key]:
+            self._note_placeless_end(key)
+        else:
             del self._placeless[key]
+            self._placeless_ends.discard(key)
             self._changed.add(key)
-        return was_there
+        return True
+
+    def _note_placeless_end(self, key: JobKey) -> None:
+        """Take the end of one hold for the gang's, since its holds end together."""
+        self._placeless_ends.push(key, next(iter(self._placeless[key].values())).until or 0.0)
 
     def _all_placeless(self) -> Iterator[Hold]:
         return (one for some in self._placeless.values() for one in some.values())
