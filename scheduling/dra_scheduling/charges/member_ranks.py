@@ -20,7 +20,7 @@ class MemberRanks:
 
     def of(self, pod: Pod) -> DeviceRank:
         """Return the pod's rank."""
-        names = requested_names(pod)
+        names = list(requested_names(pod))
         if any("/" in name and self._measure.counting(resource_name=name) for name in names):
             return DeviceRank.GPU
         if pod.spec.resource_claims and any(self._has_gpu(key, pod) for key in claim_keys(pod).values()):

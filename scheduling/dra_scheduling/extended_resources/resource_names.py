@@ -1,5 +1,6 @@
 """Which resource names are extended resources or devices, and which pods ask for them."""
 
+from collections.abc import Iterable, Iterator
 from enum import IntEnum
 from fnmatch import fnmatchcase
 from functools import lru_cache
@@ -91,17 +92,19 @@ class DeviceRank(IntEnum):
     """Only `MemberRanks` tells it from a known device, since that takes the pod's claims."""
 
 
-def requested_names(pod: Pod) -> list[str]:
-    """Return the names of the resources that the pod's containers get.
+def requested_names(pod: Pod) -> Iterator[str]:
+    """Yield the names of the resources that the pod's containers get.
 
     A limit counts only where no request is written, because a pod gets what it requests. The API server takes the
     implicit name of a class for a native resource, so it accepts a request of 0 beside any limit.
     """
-    containers = (*pod.spec.containers, *pod.spec.init_containers)
-    return [name for container in containers for name, amount in container.resources.requested.items() if amount.nano]
+    for container in (*pod.spec.containers, *pod.spec.init_containers):
+        for name, amount in container.resources.requested.items():
+            if amount.nano:
+                yield name
 
 
-def device_rank(pod: Pod, known: tuple[str, ...] = DEVICE_RESOURCES, names: list[str] | None = None) -> DeviceRank:
+def device_rank(pod: Pod, known: tuple[str, ...] = DEVICE_RESOURCES, names: Iterable[str] | None = None) -> DeviceRank:
     """Return the rank of a pod by its spec alone, or by its `requested_names`. A claim counts as a known device."""
     if pod.spec.resource_claims:
         return DeviceRank.KNOWN_DEVICE
