@@ -257,7 +257,7 @@ def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tupl
             continue
         if unbound and _relies_on_binds(job.root, Counter(counts), together - gone, unbound):
             continue
-        if (held or is_short) and _relies_on_holds(job.root, Counter(counts), together - gone, held - gone):
+        if (held or is_short) and _relies_on_absent(job.root, Counter(counts), together - gone, held - gone):
             continue
         for other in together - gone:
             counts[other.leaf] -= 1
@@ -298,8 +298,8 @@ def _relies_on_binds(root: MemberGroup, counts: Counter[str], pods: set[Occupant
     return any(group.is_satisfied(counts - lost) for group in root.weakened(counts - unbound, lost))
 
 
-def _relies_on_holds(root: MemberGroup, counts: Counter[str], pods: set[Occupant], held: set[Occupant]) -> bool:
-    """Whether a gang that loses the pods keeps its minimum only by places whose pods may never come."""
+def _relies_on_absent(root: MemberGroup, counts: Counter[str], pods: set[Occupant], held: set[Occupant]) -> bool:
+    """Whether a gang that loses the pods keeps its minimum only by members that may never come, `held` or not."""
     return not root.can_spare(counts - Counter(one.leaf for one in held), Counter(one.leaf for one in pods - held))
 
 
