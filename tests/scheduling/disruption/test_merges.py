@@ -1,10 +1,22 @@
 """Several nodes become one wherever that pays, although a part of them would save nothing."""
 
+from unittest.mock import Mock
+
 import pytest
 
 from dra_cases.fleet import NOW, Fleet
+from dra_cases.fleet_steps import Api, bring_up
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.disruption import DisruptionView, NodeActivity, WhatIfOptions, methods, next_decision
+from dra_scheduling.disruption import (
+    AbandonDecision,
+    DisruptionView,
+    NodeActivity,
+    Remove,
+    WhatIfOptions,
+    execution,
+    methods,
+    next_decision,
+)
 
 HOLD = {"karpenter.sh/do-not-disrupt": "true"}
 TURN = 25
@@ -152,3 +164,30 @@ def test_a_large_fleet_at_rest_costs_few_and_small_simulations(monkeypatch) -> N
 
     assert not merged(fleet, most=1)
     assert sum(sizes) < 70
+
+
+def closed_merge() -> Api:
+    """Eight nodes whose replacement is ready, before the last check."""
+    api = Api(fleet_of(8, {1: "2", 8: "10"}))
+    api.take(api.begin())
+    bring_up(api)
+    api.take(api.steps())
+    return api
+
+
+def test_a_merge_is_checked_once_for_all_its_nodes(monkeypatch: pytest.MonkeyPatch) -> None:
+    api, simulation = closed_merge(), Mock(wraps=execution.simulation)
+    monkeypatch.setattr(execution, "simulation", simulation)
+
+    assert list(map(type, api.steps())) == [Remove] * 8
+    assert simulation.call_count == 1
+
+
+def test_a_merge_is_checked_anew_after_any_change() -> None:
+    api = closed_merge()
+    assert list(map(type, api.steps())) == [Remove] * 8
+
+    (replacement,) = (name for name in api.fleet.cluster.nodes if not name.startswith("small"))
+    api.fleet.pod("late", replacement, gpus=1)
+
+    assert list(map(type, api.steps())) == [AbandonDecision] * 8

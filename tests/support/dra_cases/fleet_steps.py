@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator, Sequence
 
-import pytest
 from msgspec.structs import replace
 
 from dra_cases.fleet import NOW, Fleet
@@ -55,7 +54,7 @@ class Api:
             if not steps:
                 return
             self.take(steps[:1])
-        pytest.fail(f"no end: {self.taken[-5:]}")
+        raise AssertionError(f"no end: {self.taken[-5:]}")
 
     def _take(self, step: Step) -> None:
         cluster = self.fleet.cluster
