@@ -229,7 +229,7 @@ def test_a_group_stands_for_its_sections_and_none_is_measured_twice() -> None:
 def test_an_unknown_section_is_refused_with_those_there_are() -> None:
     with pytest.raises(
         argparse.ArgumentTypeError,
-        match=r"there is no section speed, only backlog, .*, decisions, .*allocator",
+        match=r"there is no section speed, only backlog.*, decisions, .*allocator",
     ):
         names("speed")
 

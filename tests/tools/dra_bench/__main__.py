@@ -71,12 +71,16 @@ class Section(msgspec.Struct, frozen=True):
 
 
 SELECTABLE = ("rows", "size")
+PLAYED = (*SELECTABLE, "traces", "minutes", "seeds")
 BINDS_WITHOUT_DEVICES = {
     f"binds-{one.kind}": Section(partial(binds.measure, workloads=(one,)), binds.table) for one in binds.WITHOUT_DEVICES
 }
 SECTIONS: Mapping[str, Section] = {
+    "backlog-everything": Section(
+        partial(backlog_mixes.measure, backlog_mixes.EVERYTHING), backlog_mixes.table, PLAYED
+    ),
     "backlog": Section(backlog.measure, backlog.table, ("rows", "traces", "minutes", "seeds")),
-    "backlog-mixes": Section(backlog_mixes.measure, backlog_mixes.table, (*SELECTABLE, "traces", "minutes", "seeds")),
+    "backlog-mixes": Section(partial(backlog_mixes.measure, backlog_mixes.ROWS), backlog_mixes.table, PLAYED),
     "backlog-real": Section(backlog_real.measure, backlog_real.table, ("size", "traces", "minutes")),
     "decisions": Section(decisions.measure, decisions.table),
     "decision-rates": Section(decision_rates.measure, decision_rates.table, ("size", "traces")),
@@ -228,6 +232,7 @@ def row_patterns(text: str) -> tuple[str, ...]:
         *overload.FLOODS,
         *(one.name for one in backlog.ROWS),
         *backlog_mixes.ROWS,
+        *backlog_mixes.EVERYTHING,
         *nvidia_nodes.BIND_ROWS,
         *work.ROWS,
     ]

@@ -35,9 +35,9 @@ def cluster(workload: BacklogWorkload) -> Iterator[Json]:
     departments = Counter[str]()
     for team in workload.teams:
         departments[team.department] += team.quota
-    yield from (_queue(name, quota) for name, quota in departments.items())
+    yield from (queue(name, quota) for name, quota in departments.items())
     for team in workload.teams:
-        yield _queue(team.name, team.quota, parentQueue=team.department)
+        yield queue(team.name, team.quota, parentQueue=team.department)
         yield manifests.namespace(team.name)
         for gpus in (1, 2, 4, GPUS):
             yield claim_template(f"gpus-{gpus}", team.name, claim_spec(gpus))
@@ -115,10 +115,11 @@ def _template(job: BacklogJob) -> Json:
     }
     spec |= {"activeDeadlineSeconds": job.limit} if job.limit else {}
     notes = {"annotations": {"pod-group-name": job.name}} if job.is_gang else {}
-    return {"metadata": {"labels": {"app": job.name, QUEUE_LABEL: job.team}, **notes}, "spec": spec}
+    return {"metadata": {"labels": {"app": job.name, QUEUE_LABEL: job.team, **job.labels}, **notes}, "spec": spec}
 
 
-def _queue(name: str, quota: int, **spec: str) -> Json:
+def queue(name: str, quota: int, **spec: object) -> Json:
+    """Return a Queue that may borrow without a limit."""
     resources = {"gpu": {"quota": quota, "limit": -1, "overQuotaWeight": 1}}
     return object_of("scheduling.run.ai/v2", "Queue", name, spec={"resources": resources, **spec})
 

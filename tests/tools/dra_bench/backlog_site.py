@@ -87,7 +87,7 @@ class BacklogControllers(ABC):
     def submit(self, job: BacklogJob, *, is_owed: bool = False) -> None:
         """Create a job."""
         job = self.mix.shaped(job, is_owed=is_owed)
-        for one in objects.groups(job):
+        for one in self.mix.belongings(job):
             self.stored.create(one)
         run = self._runs[job.name] = _Run(job, self.stored.create(objects.owner(job)), job.seconds)
         self._asked[job.team] += job.size
@@ -111,7 +111,7 @@ class BacklogControllers(ABC):
         """Store a job as it is after its `age`."""
         since = time_of(self.loop.wall_time() - job.age // 1)
         put = partial(self._put_old, since=since)
-        for one in objects.groups(job):
+        for one in self.mix.belongings(job):
             put(one)
         run = self._runs[job.name] = _Run(job, put(objects.owner(job)), job.seconds - job.age * bool(job.places))
         self._asked[job.team] += job.size
@@ -148,7 +148,7 @@ class BacklogControllers(ABC):
         self.ends += bool(run.running)
         for pod in list(filter(None, (self.stored.get("Pod", run.job.team, name) for name in run.pods))):
             self._remove(pod, 0)
-        for one in (run.owner, *objects.groups(run.job)):
+        for one in (run.owner, *self.mix.belongings(run.job)):
             self.stored.delete(one)
 
     def _remove(self, pod: Json, code: int) -> None:
@@ -199,6 +199,14 @@ class BacklogControllers(ABC):
             self.refills.append(now - time)
 
 
+class _ClaimsOfTemplates(ClaimController):
+    """No pod has a claim that it does not name, so the end of one that names none needs no look at all claims."""
+
+    def _pod_changed(self, old: Json | None, new: Json | None) -> None:
+        if (new or old)["spec"].get("resourceClaims"):
+            super()._pod_changed(old, new)
+
+
 class BacklogSite(BacklogControllers):
     """On the API server in memory, and the virtual clock."""
 
@@ -206,8 +214,10 @@ class BacklogSite(BacklogControllers):
         loop = VirtualLoop()
         super().__init__(workload, loop, Stored(MemoryServer(loop.wall_time), loop.wall_time), traits)
         self.network = Network(self.stored.server, self.loop)
-        ClaimController(self.stored, partial(self.loop.call_later, CLAIM_SECONDS))
+        _ClaimsOfTemplates(self.stored, partial(self.loop.call_later, CLAIM_SECONDS))
         self._listen()
+        for trait in self.mix.traits:
+            trait.watch(self)
 
     def begin(self) -> None:
         super().begin()

@@ -91,6 +91,7 @@ class BacklogJob(msgspec.Struct, frozen=True, kw_only=True):
     """What it asks for instead of whole GPUs."""
     terms: dict[str, Any] = {}
     """Further fields of its pods' spec."""
+    labels: dict[str, str] = {}
 
     @property
     def size(self) -> int:

@@ -4,7 +4,7 @@ from collections import Counter
 
 from msgspec.structs import replace
 
-from dra_bench.backlog_traits.trait import Mix, Trait
+from dra_bench.backlog_traits.trait import Mix, Trait, node_number
 from dra_bench.backlog_workload import RACK_NODES, BacklogJob
 from dra_bench.world import Json
 from dra_histories.manifests import PRODUCT
@@ -30,8 +30,8 @@ class Models(Trait):
 
     def amend(self, raw: Json) -> None:
         name = raw["metadata"]["name"]
-        if raw["kind"] == "Node" and name.startswith("node-"):
-            raw["metadata"]["labels"][PRODUCT] = self.model_of(int(name.rpartition("-")[2]))
+        if (number := node_number(raw)) is not None:
+            raw["metadata"]["labels"][PRODUCT] = self.model_of(number)
         elif raw["kind"] == "Queue":
             quota = raw["spec"]["resources"]["gpu"]["quota"]
             raw["spec"]["deviceResources"] = [

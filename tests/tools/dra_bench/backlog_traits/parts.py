@@ -5,30 +5,29 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterator, Mapping
 from itertools import count
 from random import Random
-from typing import TYPE_CHECKING, ClassVar
+from typing import ClassVar
 
 from msgspec.structs import replace
 
 from dra_bench import backlog_manifests
+from dra_bench.backlog_site import BacklogSite
 from dra_bench.backlog_traits.trait import Mix, Trait
 from dra_bench.backlog_workload import ARRIVALS_AN_HOUR, HOUR, LONGEST_WAIT, WAITING, BacklogJob, Part
 from dra_bench.world import Json, node_name
 from dra_builders import manifests, nvidia
 from dra_histories.manifests import CARD_GIB, DRIVER, mig_classes
 
-if TYPE_CHECKING:
-    from dra_bench.backlog_site import BacklogSite
-
+ONE_FOR_NODES, ONE_FOR_JOBS = 10, 3
 SLICES = nvidia.WHOLE.width
 SHARES = ((40, 24, 8), (20, 20, 20, 16), (24, 24, 16, 10), (40, 16, 10, 10), (24, 24, 24))
 """Ways to fill a card, in GiB."""
 
 
-class _PartedNodes(Trait, ABC):
+class PartedNodes(Trait, ABC):
     """A tenth more nodes. A third more jobs wait and arrive, each for one of the `parts`."""
 
     parts: ClassVar[Mapping[str, Part]]
-    more_jobs = 1 / 3
+    more_jobs = 1 / ONE_FOR_JOBS
 
     def __init__(self, mix: Mix) -> None:
         super().__init__(mix)
@@ -36,7 +35,7 @@ class _PartedNodes(Trait, ABC):
 
     def node_count(self) -> int:
         """Return how many nodes it adds."""
-        return max(self.workload.nodes // 10, 1)
+        return max(self.workload.nodes // ONE_FOR_NODES, 1)
 
     @abstractmethod
     def slices(self, node: str) -> list[Json]:
@@ -91,7 +90,7 @@ def _share(gib: int) -> Part:
     return Part(f"share-{gib}gi", gib / CARD_GIB, asked)
 
 
-class Partitions(_PartedNodes):
+class Partitions(PartedNodes):
     """Nodes with dynamic MIG, as NVIDIA's driver publishes them."""
 
     parts: ClassVar = {name: _partition(name) for layout in nvidia.LAYOUTS for name in layout.values()}
@@ -119,7 +118,7 @@ class OneMigNode(Partitions):
         return 1
 
 
-class Fractions(_PartedNodes):
+class Fractions(PartedNodes):
     """Nodes whose cards are shared by their memory."""
 
     parts: ClassVar = {str(gib): _share(gib) for layout in SHARES for gib in layout}

@@ -4,8 +4,9 @@ from collections.abc import Iterator
 
 from dra_bench import world
 from dra_bench.backlog_manifests import ROOM, object_of
-from dra_bench.backlog_traits.trait import Trait
-from dra_bench.backlog_workload import CPUS, GPUS, RACK_NODES
+from dra_bench.backlog_traits.trait import Trait, node_number
+from dra_bench.backlog_traits.zones import ZONES, zone_of
+from dra_bench.backlog_workload import CPUS, GPUS
 from dra_bench.pod_workloads import ZONE
 from dra_bench.world import Json
 from dra_builders import manifests
@@ -14,17 +15,11 @@ from dra_histories.manifests import DRIVER
 
 KARPENTER, POOL = "karpenter.sh/v1", "gpus"
 NODE_CLASS = {"group": "dra-scheduler.dev", "kind": "InstanceType", "name": "default"}
-ZONES = tuple(f"zone-{number}" for number in range(world.ZONES))
 CAPACITY_TYPES = {"on-demand": 1.0, "spot": 0.4}
 """With the part of the price that each costs."""
 ONE_IN = 12
 """Of so many types, one has GPUs."""
 BORN = "2025-12-01T00:00:00Z"
-
-
-def zone_of(number: int) -> str:
-    """Return the zone of a node's rack."""
-    return ZONES[number // RACK_NODES % len(ZONES)]
 
 
 class KarpentersPool(Trait):
@@ -51,10 +46,9 @@ class PoolAtLimit(Trait):
         yield from map(_node_claim, range(self.workload.nodes))
 
     def amend(self, raw: Json) -> None:
-        name = raw["metadata"]["name"]
-        if raw["kind"] == "Node" and (number := int(name.rpartition("-")[2])) < self.workload.nodes:
+        if (number := node_number(raw)) is not None and number < self.workload.nodes:
             raw["metadata"]["labels"] |= _labels(number)
-            raw["spec"] = {"providerID": f"cloud://{name}"}
+            raw["spec"] = {"providerID": f"cloud://{world.node_name(number)}"}
 
     def _instance_type(self, number: int) -> Json:
         """Return a type. The first is that of the nodes, and no other with eight GPUs is cheaper."""

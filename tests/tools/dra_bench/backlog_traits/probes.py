@@ -1,14 +1,11 @@
 """Jobs within quota that come often enough for a short play to time some."""
 
 from itertools import count
-from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from dra_bench.backlog_site import BacklogSite
 from dra_bench.backlog_traits.trait import Mix, Trait
-
-if TYPE_CHECKING:
-    from dra_bench.backlog_site import BacklogSite
 
 PAUSES, RUN_SECONDS, PRIORITY = (10, 45), 300, 50
 

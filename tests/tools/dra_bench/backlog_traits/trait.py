@@ -13,6 +13,11 @@ if TYPE_CHECKING:
     from dra_bench.backlog_site import BacklogSite
 
 
+def node_number(raw: Json) -> int | None:
+    """Return the number of a Node, and None for any other object."""
+    return int(raw["metadata"]["name"].rpartition("-")[2]) if raw["kind"] == "Node" else None
+
+
 class Trait:
     """It has dice of its own, so that the workload and the other traits draw the same with it and without."""
 
@@ -34,6 +39,13 @@ class Trait:
     def shaped(self, job: BacklogJob, *, is_owed: bool) -> BacklogJob:
         """Return a job as it is in such a cluster. One that `is_owed` is within its quota."""
         return job
+
+    def belongings(self, job: BacklogJob) -> Iterator[Json]:
+        """Yield the objects that come and go with a job."""
+        yield from ()
+
+    def watch(self, site: BacklogSite) -> None:
+        """Start what answers the operator from the first moment on."""
 
     def begin(self, site: BacklogSite) -> None:
         """Start what goes on while jobs arrive and end."""
@@ -62,6 +74,10 @@ class Mix:
         """Yield those that run or wait at the start."""
         found = chain(self.workload.running, self.workload.waiting, *(trait.jobs() for trait in self.traits))
         return (self.shaped(job, is_owed=False) for job in found)
+
+    def belongings(self, job: BacklogJob) -> Iterator[Json]:
+        """Yield the objects that come and go with a job, other than its owner, pods and claims."""
+        return chain(backlog_manifests.groups(job), *(trait.belongings(job) for trait in self.traits))
 
     def shaped(self, job: BacklogJob, *, is_owed: bool) -> BacklogJob:
         """Return a job with what each trait adds to it."""
