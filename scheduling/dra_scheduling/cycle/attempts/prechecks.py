@@ -34,7 +34,7 @@ from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from dra_scheduling.victims.occupants import VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor, with_present_quota
-from dra_scheduling.volumes.pod_volumes import bound_access
+from dra_scheduling.volumes.pod_volumes import volume_places
 
 NO_MORE = QueueSums()
 
@@ -225,7 +225,7 @@ class Prechecks:
         # A rule across nodes, such as an affinity, may keep one job out and not the next. If such a job searched for
         # others, they would share its failure.
         own = None if preemptor.is_monotone else equal.key.pods
-        zones = bound_access(self._cluster.volumes, pods[-1]) if pods[-1].has_storage else ()
+        zones = volume_places(self._cluster.volumes, pods[-1]) if pods[-1].has_storage else ()
         claims = filter(None, map(self._cluster.claims.get, claim_keys(pods[-1]).values()))
         shares = digest_of([one.spec.devices for one in claims])
         selected = reservation_class(self._cluster, pods[-1]), shares, repr(root), repr(zones)

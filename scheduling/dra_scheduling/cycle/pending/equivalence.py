@@ -25,7 +25,6 @@ from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
 from dra_scheduling.victims.borrowers import is_protected
 from dra_scheduling.victims.eviction_backoff import has_timed_out
-from dra_scheduling.volumes.pod_volumes import bound_access
 
 
 def owners_of(job: Job, pods: Sequence[Pod]) -> tuple[tuple[str, str, str], ...]:
@@ -84,8 +83,6 @@ def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
     """Return what the rules read of a pod, apart from what follows from its job's terms."""
     owner = pod.metadata.controller
     if is_stand_in(pod) or is_system_pod(pod) or (owner is not None and owner.kind == DAEMON_SET):
-        return None
-    if pod.has_storage and bound_access(cluster.volumes, pod) is None:
         return None
     resolved = usable_claims(cluster, pod)
     if isinstance(resolved, Refusal):

@@ -152,6 +152,43 @@ def test_equal_jobs_start_once_their_node_can_attach_the_volume() -> None:
     assert world.started == ["w0", "w1"]
 
 
+def with_unbound_claims(**storage: Json) -> Backlog:
+    """The jobs w0 to w5 lack CPUs, and each has a claim that waits for its first consumer."""
+    names = [f"w{number}" for number in range(6)]
+    world = full({**storage, "pvcs": {name: {} for name in names}}, {"cpu": 8})
+    for name in names:
+        world.submit(name, cpu=8, volumes=[name])
+    waiting(world)
+    return world
+
+
+def test_a_release_gives_no_attempt_to_the_later_jobs_with_unbound_claims() -> None:
+    world = with_unbound_claims(storageClasses={"std": {}})
+
+    world.end("r0")
+    world.run()
+
+    assert world.turns == list(world.placed) == ["w0"]
+
+
+@pytest.mark.parametrize(
+    "change",
+    [{"pvs": {"kept": {"claim": "w3"}}}, {"pvcs": {"w3": {"class": "other"}}}],
+    ids=["a new volume", "its claim is made anew"],
+)
+def test_a_job_that_has_come_to_lack_only_a_volume_starts_once_it_can_have_one(change: Json) -> None:
+    world = with_unbound_claims(storageClasses={"std": {"static": True}, "other": {}}, pvs={"last": {}})
+    world.put(*objects({"pvs": {"last": {"claim": "another"}}}))
+    world.end("r0")
+    world.settle()
+    assert world.started == []
+
+    world.put(*objects(change))
+    world.run()
+
+    assert list(world.placed) == ["w3"]
+
+
 def test_only_the_first_job_of_a_queue_that_gets_a_quota_searches_in_vain() -> None:
     world = full({"quotas": {"a": 8, "b": 0}}, {"queue": "a"})
     waiting(world, *[1] * 20, queue="b")
