@@ -179,6 +179,7 @@ def await_nodes(loop: Wiring, cycle: Cycle) -> None:
     if loop.provisioner is not None:
         loop.pods.queue.wake(loop.provisioner.backoff_ended(cycle.now), cycle.now)
         loop.wake(loop.provisioner.hold_gang_nodes(cycle.now), cycle.now)
+        loop.attempts.equal_jobs.follow_supply(cycle.now)
 
 
 def _is_plan_due(loop: Wiring, cycle: Cycle) -> bool:
@@ -191,7 +192,7 @@ def _is_plan_due(loop: Wiring, cycle: Cycle) -> bool:
 def provision(loop: Wiring, cycle: Cycle) -> None:
     """Work on the plan for new nodes until it is made, or the search steps are spent."""
     if loop.plan is None and loop.provisioner is not None:
-        loop.plan = plan_nodes(loop.attempts, loop.reporting, loop.provisioner, loop.vanished, cycle.now)
+        loop.plan = plan_nodes(loop.attempts, loop.reporting, loop.provisioner, cycle.now)
     cycle.most_pods = spent = 0
     while loop.plan is not None and spent < cycle.search_steps:
         try:

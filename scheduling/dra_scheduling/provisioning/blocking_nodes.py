@@ -3,9 +3,8 @@
 An empty one is given up, which `disruption/unfit_nodes.py` sees to. One that stays is named to the pod.
 """
 
-from collections.abc import Callable, Hashable, Sequence
+from collections.abc import Callable, Hashable, Iterator, Sequence
 from functools import cached_property
-from itertools import islice
 
 from msgspec.structs import replace
 
@@ -71,10 +70,22 @@ def broken_promise(cluster: Cluster, claim: NodeClaim, asked: PendingPod, contex
     return why if promised is not None and answer_of(promised, asked, context) is None else None
 
 
+def suspect_claims(cluster: Cluster, limits: Limits) -> Iterator[NodeClaim]:
+    """Yield those that are empty in a full pool, and marked or spared from the mark. Others are marked in a moment."""
+    for claim in cluster.inventory.claims.values():
+        if not is_own(claim) or is_to_go(claim) or (node := empty_node(cluster, claim)) is None:
+            continue
+        is_staying = UNFIT in claim.metadata.annotations or stays_at_limits(cluster, claim, node)
+        if is_staying and is_pool_full(cluster, limits, claim):
+            yield claim
+
+
 class BlockingNodes:
     """Names such nodes in the refusals of one plan. `is_used` says whether the plan has pods on a node."""
 
-    def __init__(self, cluster: Cluster, limits: Limits, context: PlanContext, is_used: Callable[[str], bool]) -> None:
+    def __init__(
+        self, cluster: Cluster, limits: Limits, context: PlanContext, is_used: Callable[[str], bool] = lambda _: False
+    ) -> None:
         self._cluster, self._limits, self._context, self._is_used = cluster, limits, context, is_used
         self._by_group: dict[Hashable, str] = {}
 
@@ -104,16 +115,5 @@ class BlockingNodes:
 
     @cached_property
     def _suspects(self) -> list[NodeClaim]:
-        claims = self._cluster.inventory.claims
-        return list(islice(filter(self._is_suspect, map(claims.__getitem__, sorted(claims))), MOST_ASKED))
-
-    def _is_suspect(self, claim: NodeClaim) -> bool:
-        """Whether it is empty in a full pool, and marked or spared from the mark. The others are marked in a moment."""
-        cluster = self._cluster
-        if not is_own(claim) or is_to_go(claim) or (state := cluster.nodes.get(claim.status.node_name)) is None:
-            return False
-        node = state.node
-        if not (UNFIT in claim.metadata.annotations or stays_at_limits(cluster, claim, node)):
-            return False
-        is_unused = empty_node(cluster, claim) is not None and not self._is_used(node.name)
-        return is_unused and is_pool_full(cluster, self._limits, claim)
+        found = sorted(suspect_claims(self._cluster, self._limits), key=lambda claim: claim.name)
+        return [claim for claim in found if not self._is_used(claim.status.node_name)][:MOST_ASKED]

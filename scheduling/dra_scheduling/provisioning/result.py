@@ -14,6 +14,9 @@ from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
 
 MOST_REPORTED = 3
 NO_NEW_NODE_LEAD = "no new node: "
+NO_NODE_POOL = Refusal(
+    reason="NoNodePool", message="there is no NodePool that could make one", wake=ClusterEvent.SUPPLY
+)
 
 
 class Nomination(msgspec.Struct, frozen=True, kw_only=True):
@@ -47,6 +50,11 @@ def unplaced(pod: Pod, refusals: tuple[Refusal, ...]) -> Unschedulable | OutOfBu
     message = NO_NEW_NODE_LEAD + joined(folded)
     is_unknown = any(one.reason == OUT_OF_BUDGET for one in refusals)
     return (OutOfBudget if is_unknown else Unschedulable)(pod=pod, message=message, reasons=folded, wake=wake)
+
+
+def with_unusable_pools(cluster: Cluster, asked: PendingPod, refusals: tuple[Refusal, ...]) -> tuple[Refusal, ...]:
+    """Return the refusals of the hosts that were asked, after those of the NodePools that were not; at least one."""
+    return (*unusable_pools(cluster, asked), *refusals) or pools_without_nodes(cluster) or (NO_NODE_POOL,)
 
 
 def unusable_pools(cluster: Cluster, asked: PendingPod) -> tuple[Refusal, ...]:

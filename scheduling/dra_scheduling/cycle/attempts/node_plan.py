@@ -17,16 +17,14 @@ from dra_scheduling.cycle.nodes.batch_window import is_for_nodes
 from dra_scheduling.cycle.nodes.provisioner import FindPlan, Provisioner
 from dra_scheduling.cycle.pending.job_order import in_job_order
 from dra_scheduling.cycle.pending.queue_state import EntryState
-from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.cycle.reporter import Phase
 from dra_scheduling.cycle.search_policy import foreground_deadline
 from dra_scheduling.provisioning import plan_in_steps
-from dra_scheduling.provisioning.pending_changes import ExpectedDevices
 from dra_scheduling.state.assignments import Outcome, Refused
 
 
 def plan_nodes(
-    attempts: JobAttempts, reporting: Reporting, provisioner: Provisioner, vanished: VanishedSlices, now: float
+    attempts: JobAttempts, reporting: Reporting, provisioner: Provisioner, now: float
 ) -> Generator[int, None, Decisions]:
     """Yield the search steps of one plan, and return its decisions."""
     cluster, queue, searches = attempts.cluster, attempts.pods.queue, attempts.background.searches
@@ -48,8 +46,7 @@ def plan_nodes(
     others = decided(*reporting.report([one for uid, one in found.items() if uid not in planned], now))
     try:
         with attempts.reporter.timed(Phase.PLAN), lent_by_trial(cluster, [one.pod for one in left]):
-            expected = ExpectedDevices(vanished.awaited, attempts.cooldowns.sources)
-            plan = yield from provisioner.plan(left, expected, now, find)
+            plan = yield from provisioner.plan(left, now, find)
     except TooLongError:
         # The plan goes on in the background, and a later call takes it over.
         provisioner.gather_again(left, now)

@@ -45,11 +45,7 @@ class TerminatingPods:
 
     def add(self, pod: Pod) -> None:
         """Take note that a pod on a node is being deleted from now on."""
-        node = pod.spec.node_name
-        change = ClusterEvent.ROOM | (ClusterEvent.DEVICES if pod.has_claims else ClusterEvent.NOTHING)
-        if pod.has_storage:
-            change |= ClusterEvent.VOLUMES
-        self._changes[node] = self._changes.get(node, ClusterEvent.NOTHING) | change
+        note_freed(self._changes, pod)
 
     def next_time(self) -> float | None:
         """Return when to check; None while no pod begins to leave."""
@@ -65,13 +61,22 @@ class TerminatingPods:
         return taken
 
 
+def note_freed(changes: dict[str, ClusterEvent], pod: Pod) -> None:
+    """Add to the changes by node what a terminating pod is about to free."""
+    node = pod.spec.node_name
+    change = ClusterEvent.ROOM | (ClusterEvent.DEVICES if pod.has_claims else ClusterEvent.NOTHING)
+    if pod.has_storage:
+        change |= ClusterEvent.VOLUMES
+    changes[node] = changes.get(node, ClusterEvent.NOTHING) | change
+
+
 def begins_to_terminate(before: Pod | None, pod: Pod) -> bool:
     """Whether a pod on a node is being deleted and was not before."""
     return bool(pod.spec.node_name) and pod.metadata.is_deleting and not (before and before.metadata.is_deleting)
 
 
 class KeptRefusal(Value, frozen=True, kw_only=True):
-    """A plan's refusal of a pod; with `is_current` nothing has changed since that could help the pod."""
+    """Why a pod got no new node. With `is_current` a plan said so, and nothing has changed since that could help."""
 
     refused: Refused
     is_current: bool
@@ -105,6 +110,11 @@ class PlanRefusals:
     def state(self) -> dict[str, KeptRefusal]:
         """All refusals."""
         return {uid: self._kept(*one) for uid, one in self._refusals.items()}
+
+    def current(self) -> list[Refused]:
+        """Return the refusals for which nothing has changed that could help."""
+        kept = (self._kept(refusal, revision) for refusal, revision in self._refusals.values() if revision)
+        return [refusal.refused for refusal in kept if refusal.is_current]
 
     def get(self, uid: str) -> KeptRefusal | None:
         """Return the pod's refusal."""

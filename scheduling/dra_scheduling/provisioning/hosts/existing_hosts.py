@@ -51,10 +51,17 @@ class Hosts:
     some (`replay`), because that means to search for them again.
     """
 
-    def __init__(self, cluster: Cluster, budget: SearchBudget, now: str, situation: PendingChanges) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        budget: SearchBudget,
+        now: str,
+        situation: PendingChanges,
+        backoffs: BackoffIndex | None = None,
+    ) -> None:
         self._cluster = cluster
         self._situation = situation
-        self._backoff_index = BackoffIndex(cluster, now)
+        self._backoff_index = backoffs or BackoffIndex(cluster, now)
         self._backoffs: dict[MachineTable, TypeBackoffs] = {}
         self._owed: dict[str, list[PendingPod]] = {}
         self._owing: dict[ObjectKey, str] = {}

@@ -214,6 +214,7 @@ def test_pods_being_deleted_make_room_where_time_goes_on() -> None:
         "nodes": {"n1": {"cpu": 2}},
         "pods": {"old": {"cpu": 2, "runs": "n1", "phase": "Running", "deleting": True}, "p": {"cpu": 2}},
         "pools": {"default": {}},
+        "types": {"t": {}},
     }
     assert simulated(world, "--now", SOON)["nominations"] == [{"pod": "default/p", "nodeClaim": "", "node": "n1"}]
     assert [one["spec"]["selectedNode"] for one in simulated(world, "--now", SOON, "--launch")["bindRequests"]] == [

@@ -342,7 +342,7 @@ def test_changes_that_follow_each_other_are_one_plan_for_pods_without_help(world
     world.rest()
     plans = world.reporter.plans
     for number in range(5):
-        world.put(instance_type(f"other-{number}", cpu=4))
+        world.put(instance_type(f"other-{number}", cpu=100 + number))
         world.decide()
 
     world.rest()
