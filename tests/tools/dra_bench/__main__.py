@@ -19,6 +19,7 @@ from dra_bench import (
     backlog_mixes,
     backlog_real,
     binds,
+    bursts,
     candidates,
     churn,
     closeness,
@@ -103,6 +104,7 @@ SECTIONS: Mapping[str, Section] = {
     "memory": Section(memory.measure, memory.table),
     "candidates": Section(candidates.measure, candidates.table),
     "planning": Section(planning.measure, planning.table),
+    "bursts": Section(bursts.measure, bursts.table, ("rows", "traces")),
     "disruption": Section(disruption.measure, disruption.table),
     "fleet-costs": Section(fleet_costs.measure, fleet_costs.table, ("size",)),
     "least-loss": Section(least_loss.measure, least_loss.table, ("size",)),
@@ -233,6 +235,7 @@ def row_patterns(text: str) -> tuple[str, ...]:
         *(one.name for one in backlog.ROWS),
         *backlog_mixes.ROWS,
         *backlog_mixes.EVERYTHING,
+        *(one.name for one in bursts.ROWS),
         *nvidia_nodes.BIND_ROWS,
         *work.ROWS,
     ]

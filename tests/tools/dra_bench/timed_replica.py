@@ -27,6 +27,8 @@ class CpuSeconds:
     turns: float = 0.0
     copies: float = 0.0
     longest_turn: float = 0.0
+    longest_copy: float = 0.0
+    """Of those whose result was taken."""
 
 
 class _TimedLoop(ProcessLoop):
@@ -100,11 +102,17 @@ class _TimedLife(Life):
             return *(profile.of_copy(work) if profile else (work(), None)), time.thread_time()
 
         OperatorHost.run_on_copy(self, timed, results.put)
-        result, found, seconds = results.get() or (None, None, 0.0)
+        answer = results.get()
+        result, found, seconds = answer if isinstance(answer, tuple) else (answer, None, 0.0)
         if profile and found:
             profile.add(found)
         loop.spent.copies += seconds
-        end = loop.call_later(loop.in_turn() + seconds, done, result)
+
+        def ended() -> None:
+            loop.spent.longest_copy = max(loop.spent.longest_copy, seconds)
+            done(result)
+
+        end = loop.call_later(loop.in_turn() + seconds, ended)
 
         def kill() -> None:
             if (saved := end.when() - loop.time() - loop.in_turn()) > 0 and not end.cancelled():
