@@ -177,7 +177,7 @@ class Surveyor:
         """Yield what each type of the node class says, by name. With `is_counted`, the limits have the node already."""
         table = self._planner.new_hosts.left(template, (self._asked.pod,)).table
         within = self._limits.within(template, table)
-        backoffs = self._planner.hosts.backoffs(self._cluster.inventory.table(template))
+        backoffs = self._planner.hosts.backoffs.of(self._cluster.inventory.table(template))
         for number, machine in enumerate(table.machines):
             bit = 1 << number
             of_pool = []

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from msgspec.structs import replace
 
+from dra_scheduling.devices.bits import members
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.instancetypes.expansion import NOWHERE
 from dra_scheduling.inventory.machine import Machine, MachineOffering
@@ -46,7 +47,8 @@ def offering_key(machine: str, offering: MachineOffering) -> OfferingKey:
 
 def limited_offerings(table: MachineTable) -> Iterator[tuple[int, OfferingKey, MachineOffering]]:
     """Yield the offerings of a table that have an end, with the bit of their machine."""
-    for number, machine in enumerate(table.machines):
+    for number in members(table.limited):
+        machine = table.machines[number]
         for offering in machine.offerings:
             if offering.capacity is not None:
                 yield 1 << number, offering_key(machine.name, offering), offering

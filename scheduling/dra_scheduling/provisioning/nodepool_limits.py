@@ -6,10 +6,11 @@ from collections.abc import Iterable
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.resources import in_base_units
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.devices.bits import members
+from dra_scheduling.devices.bits import members, union
 from dra_scheduling.devices.device_criteria import SelectorText, device_criteria, selection
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
+from dra_scheduling.inventory.machine_table import MachineRoom
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
@@ -32,6 +33,7 @@ class Limits:
     """
 
     __slots__ = (
+        "_amounts",
         "_cluster",
         "_counts",
         "_left",
@@ -46,6 +48,8 @@ class Limits:
         self._cluster = cluster
         self._left: dict[str, dict[str, int]] = {}
         self._counts: dict[tuple[str, str], int] = {}
+        self._amounts: dict[tuple[str, MachineTable], MachineRoom] = {}
+        """What each machine takes of a pool's limits."""
         self._sizes: dict[tuple[str, MachineTable], list[float]] = {}
         self.opened_sizes: set[float] = set()
         """The sizes that the NodeClaims of limited pools could have when they were decided."""
@@ -67,11 +71,10 @@ class Limits:
         left = self.left_of(template, table)
         if kept:
             left = {name: max(most - kept[name], min(most, 0)) for name, most in left.items()}
-        return sum(
-            1 << number
-            for number, machine in enumerate(table.machines)
-            if all(self._amount(machine, name) <= most for name, most in left.items())
-        )
+        if (key := (template.name, table)) not in self._amounts:
+            amounts = [{name: self._amount(machine, name) for name in left} for machine in table.machines]
+            self._amounts[key] = MachineRoom(amounts)
+        return table.everything & ~union(self._amounts[key].fitting({name: most + 1}) for name, most in left.items())
 
     def in_the_way(self, template: PoolTemplate, table: MachineTable, machine: Machine) -> dict[str, int]:
         """Return the limits that leave no room for the machine, each with the lowest that would, in base units."""

@@ -1,6 +1,6 @@
 """Machines that have failed lately and are not made for the time being."""
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 
 import msgspec
@@ -90,6 +90,7 @@ class BackoffIndex:
     def __init__(self, cluster: Cluster, now: str) -> None:
         self._cluster = cluster
         self._now = seconds_of(now)
+        self._known: dict[tuple[MachineTable, tuple[Failure, ...]], TypeBackoffs] = {}
 
     @cached_property
     def _failed(self) -> dict[tuple[Failure, str], list[NodeClaim]]:
@@ -106,8 +107,13 @@ class BackoffIndex:
                     found.setdefault((failure, kind), []).append(claim)
         return found
 
-    def of(self, table: MachineTable, failures: Collection[Failure] = tuple(REASONS)) -> TypeBackoffs:
+    def of(self, table: MachineTable, failures: tuple[Failure, ...] = tuple(REASONS)) -> TypeBackoffs:
         """Return the machines of the table that are backed off because of such failures."""
+        if (table, failures) not in self._known:
+            self._known[table, failures] = self._read(table, failures)
+        return self._known[table, failures]
+
+    def _read(self, table: MachineTable, failures: tuple[Failure, ...]) -> TypeBackoffs:
         backoffs: list[TypeBackoff] = []
         for number, machine in enumerate(table.machines):
             value = self._cluster.inventory.instance_type(machine.instance_type)

@@ -38,6 +38,7 @@ from dra_scheduling.template_devices import PodClaims, Replanning
 
 _encoder = msgspec.json.Encoder(enc_hook=str)
 NOBODY_GOES = Replanning()
+Content = tuple[bytes, ...]
 
 
 class PendingPod:
@@ -89,7 +90,7 @@ class PendingPod:
         self._group = (pod_class, own, payer)
         self.confinement: NodeSelectorTerm | None = None
         self.has_storage = pod.has_storage
-        self._content: tuple[bytes, ...] | None = None
+        self._content: Content | None = None
         self._classes = classes
         self._features = features
         self._claims: dict[Hashable, PodClaims] = {}
@@ -101,13 +102,22 @@ class PendingPod:
         return (own, self.pod_class.view.volumes.shared_claims(self.pod)) if self.has_storage else own
 
     @property
-    def content(self) -> tuple[bytes, ...]:
+    def content(self) -> Content:
         """What the claims ask for, whatever they are called; empty where more than that matters."""
         if self._content is None:
-            items = self.resolved.claims
-            is_plain = not self.pod_class.extended and all(item.allocation is None for item in items)
-            self._content = tuple(_encoder.encode(item.claim.spec) for item in items) if is_plain else ()
+            self._content = self._read_content()
         return self._content
+
+    def _read_content(self) -> Content:
+        items, need = self.resolved.claims, self.pod_class.needs.on(frozenset(), self._classes)
+        if isinstance(need, Refusal) or any(item.allocation is not None for item in items):
+            return ()
+        own = tuple(_encoder.encode(item.claim.spec) for item in items)
+        if need.special is None:
+            return own
+        # What is left of the special claim on a machine that offers some resources itself follows from these two.
+        resources = sorted((mapping.request_name, mapping.resource_name) for mapping in need.special.mappings)
+        return *own, _encoder.encode((need.special.requests, resources))
 
     @property
     def shared_claims(self) -> tuple[ObjectKey, ...]:

@@ -26,9 +26,9 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.daemonset_devices import DaemonSetDevices, Reserved
 from dra_scheduling.provisioning.hosts.labels import HostLabels
-from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin, PlannedHost
+from dra_scheduling.provisioning.hosts.spec import IN_FLIGHT, HostSpec, PlannedHost
 from dra_scheduling.provisioning.node_allocatable_resources import NodeResourceLookup
-from dra_scheduling.provisioning.pending_pod import PendingPod
+from dra_scheduling.provisioning.pending_pod import Content, PendingPod
 from dra_scheduling.provisioning.planned_volumes import HostVolumes
 from dra_scheduling.provisioning.topology.plan_topology import PlanTopology
 from dra_scheduling.state.host_ports import HostPort
@@ -131,8 +131,8 @@ class PlannedNode:
         self.pods: list[Pod] = []
         self.is_full = False
         """Whether there is no room even for the smallest pod of the plan."""
-        self.denied: set[tuple[bytes, ...]] = set()
-        """What claims asked for that its devices cannot serve any more: undone with what took them."""
+        self.denied: dict[Content, int] = {}
+        """By what claims ask for, the types whose devices cannot serve that any more: undone with what took them."""
         self.is_plain = not types & ~spec.table.plain
         """Whether it has no devices. Pods that need none go to such hosts first."""
         self.of_node: dict[str, Mapping[str, int]] = {}
@@ -156,11 +156,21 @@ class PlannedNode:
         """Return what rules see of the host if its labels are like this."""
         return PlannedHost(self.spec, requirements, frozenset(self.ports))
 
-    def deny(self, content: tuple[bytes, ...], context: PlanContext) -> None:
-        """Keep in mind that its devices cannot serve this any more."""
-        if content not in self.denied:
-            context.journal.note_private(lambda: self.denied.discard(content))
-            self.denied.add(content)
+    @property
+    def may_regain_devices(self) -> bool:
+        """Whether a DaemonSet has devices that it would not need if a pod confined the host to another place."""
+        local = self.spec.table.local_daemons
+        return bool(local) and not {daemon.key for daemon in local}.isdisjoint(self.daemons_within(self.requirements))
+
+    @property
+    def is_written(self) -> bool:
+        """Whether it is a NodeClaim without a node, which its provider may launch as any of its types."""
+        return self.spec.origin in IN_FLIGHT and self.spec.node is None
+
+    def deny(self, content: Content, types: int, context: PlanContext) -> None:
+        """Keep in mind that the devices of these types cannot serve this any more."""
+        before = exchange(self.denied, content, self.denied.get(content, 0) | types)
+        context.journal.note_private(lambda: exchange(self.denied, content, before))
 
     def add_pod(
         self, asked: PendingPod, need: ExtendedNeed, context: PlanContext, narrowed: Requirements | None = None
@@ -242,14 +252,25 @@ class PlannedNode:
             return True
         if not all(placement.requirements.of(key).may_be_absent for key in self.spec.unlabelled):
             return True
-        if self.spec.origin not in {Origin.PLANNED, Origin.SETTING_UP} or self.spec.node is not None:
+        if not self.is_written:
             return False
-        is_settled = self.spec.table.is_settled(self.types, self.requirements, placement.requirements)
-        return placement.types != self.types or not is_settled
+        table = self.spec.table
+        return placement.types != self.types or not table.is_settled(
+            self.types, self.requirements, placement.requirements
+        )
 
     def offered(self, types: int, requirements: Requirements) -> int:
         """Return those of the types that can be had under the requirements; of a node that is there it is its own."""
         return types if self.spec.node is not None else types & self.spec.table.offered(requirements)
+
+    def offers(self, name: str) -> bool:
+        """Whether all of its types offer an extended resource themselves, so that no claim is made of it."""
+        return all(offer or not types & self.types for offer, types in self.spec.table.by_offer(frozenset((name,))))
+
+    def most_left(self, name: str, types: int) -> int:
+        """Return the most that a further pod can get of a resource, on the best of these types or where all count."""
+        room = self.spec.table.most_room
+        return (room.least if self.is_written else room.most)(name, types) - self.used.get(name, 0)
 
     def has_room_for(self, more: Mapping[str, int]) -> bool:
         """Whether some type has room for so much more."""

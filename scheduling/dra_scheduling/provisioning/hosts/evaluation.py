@@ -7,7 +7,7 @@ from dra_scheduling.fit.rules import first_resource_refusal
 from dra_scheduling.inventory import MachineTable
 from dra_scheduling.inventory.daemonset_overhead import Term
 from dra_scheduling.inventory.machine import Machine
-from dra_scheduling.provisioning.hosts.instance_types_host import InstanceTypesHost, has_planned_claim
+from dra_scheduling.provisioning.hosts.instance_types_host import InstanceTypesHost, unplanned_content
 from dra_scheduling.provisioning.hosts.refusals import FULL, TAKEN, as_host_refusal, most_specific
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
@@ -20,7 +20,7 @@ def known_refusal(host: PlannedNode, asked: PendingPod, context: PlanContext) ->
     """Return why the host cannot take the pod where that is known from others: nothing is ever taken back."""
     if host.is_full:
         return FULL
-    return TAKEN if asked.content in host.denied and not has_planned_claim(asked, context) else None
+    return TAKEN if host.denied and not host.types & ~host.denied.get(unplanned_content(asked, context), 0) else None
 
 
 def unsuited(host: PlannedNode, asked: PendingPod, variant: Variant, context: PlanContext) -> Refusal | None:

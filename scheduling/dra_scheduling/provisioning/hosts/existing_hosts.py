@@ -12,6 +12,7 @@ from dra_scheduling.basics.mappings import summed
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, Requirements
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.ledger import holder_of
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.inventory import MachineTable, requested_drivers
@@ -25,8 +26,9 @@ from dra_scheduling.nodeclaims.conditions import LAUNCHED
 from dra_scheduling.provisioning.hosts.evaluation import evaluate_host, known_refusal
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import planned_nodes
 from dra_scheduling.provisioning.hosts.refusals import RefusalSource, TriedHosts
-from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
-from dra_scheduling.provisioning.offering_backoff import BackoffIndex, TypeBackoffs
+from dra_scheduling.provisioning.hosts.short_hosts import ShortHosts
+from dra_scheduling.provisioning.hosts.spec import IN_FLIGHT, HostSpec, Origin
+from dra_scheduling.provisioning.offering_backoff import BackoffIndex
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
@@ -61,8 +63,7 @@ class Hosts:
     ) -> None:
         self._cluster = cluster
         self._situation = situation
-        self._backoff_index = backoffs or BackoffIndex(cluster, now)
-        self._backoffs: dict[MachineTable, TypeBackoffs] = {}
+        self.backoffs = backoffs or BackoffIndex(cluster, now)
         self._owed: dict[str, list[PendingPod]] = {}
         self._owing: dict[ObjectKey, str] = {}
         self._claims: dict[str, list[ObjectKey]] = {}
@@ -83,7 +84,7 @@ class Hosts:
         self.all: list[PlannedNode] = list(_emptying(cluster, situation))
         for host in planned_nodes(cluster, situation.in_flight):
             claim = cluster.inventory.claims[host.spec.name]
-            backoffs = self._backoff_index.of(host.spec.table, _failures_ahead(host, claim))
+            backoffs = self.backoffs.of(host.spec.table, _failures_ahead(host, claim))
             if backoffs.every:
                 host.spec = msgspec.structs.replace(host.spec, backoffs=backoffs)
             self._remember_nominated(host, claim)
@@ -172,13 +173,6 @@ class Hosts:
                     if name in left:
                         found.update(use.device.driver for use in served.uses if use.is_template)
         return frozenset(found)
-
-    def backoffs(self, table: MachineTable) -> TypeBackoffs:
-        """Return the machines that have failed lately and are not to be tried again yet."""
-        found = self._backoffs.get(table)
-        if found is None:
-            found = self._backoffs[table] = self._backoff_index.of(table)
-        return found
 
     def _remember_nominated(self, host: PlannedNode, claim: NodeClaim) -> None:
         is_replacing = is_replacement(claim)
@@ -275,22 +269,29 @@ class KnownHosts:
     def __init__(self, hosts: Hosts, reserved: ReservedLimits | None = None) -> None:
         self._hosts, self._reserved = hosts, reserved
         self._closed: dict[Hashable, int] = {}
+        self._short = ShortHosts(hosts.context)
+        last = {host.spec.origin: place for place, host in enumerate(hosts.all)}
+        self._quoted = sum(1 << place for origin, place in last.items() if origin in IN_FLIGHT)
+        """The hosts that are asked in any case, as bits: a pod's message has the refusal of the last of each kind."""
 
     def find(self, asked: PendingPod, number: int, tried: TriedHosts) -> tuple[PlannedNode, HostPlacement] | None:
         """Return a host for this variant of the pod. One without devices comes first if the pod needs none."""
         self._hosts.replay_for(asked)
         hosts, context, variant = self._hosts.all, self._hosts.context, asked.variants[number]
         first = max(self._first_open(asked, variant) if context.topology.terms else 0, tried.first_host)
+        unknown = ((1 << len(hosts)) - 1) & ~self._short.of(asked) | self._quoted
         for is_plain in (None,) if asked.pod_class.has_devices else (True, False):
-            for place in range(max(first, tried.next_host.get((number, is_plain), 0)), len(hosts)):
+            start = max(first, tried.next_host.get((number, is_plain), 0))
+            for place in members(unknown >> start << start):
                 host = hosts[place]
                 if is_plain is not None and host.is_plain is not is_plain:
                     continue
-                placement = known_refusal(host, asked, context) or self._consider(host, asked, variant)
+                placement = known_refusal(host, asked, context) or self._consider(place, asked, variant)
                 if isinstance(placement, HostPlacement):
                     tried.next_host[number, is_plain] = place
                     return host, placement
-                if host.spec.origin in {Origin.SETTING_UP, Origin.PLANNED}:
+                self._short.refused(place, host, asked)
+                if host.spec.origin in IN_FLIGHT:
                     tried.refusals[number, RefusalSource(host.spec.origin.value)] = placement
             tried.next_host[number, is_plain] = len(hosts)
         return None
@@ -298,9 +299,11 @@ class KnownHosts:
     def named(self, name: str, asked: PendingPod) -> tuple[PlannedNode, HostPlacement] | None:
         """Return the host of that name, if it takes any variant of the pod."""
         self._hosts.replay_for(asked)
-        for host, variant in product((one for one in self._hosts.all if one.spec.name == name), asked.variants):
-            if isinstance(found := self._consider(host, asked, variant), HostPlacement):
-                return host, found
+        hosts = self._hosts.all
+        places = [place for place, host in enumerate(hosts) if host.spec.name == name]
+        for place, variant in product(places, asked.variants):
+            if isinstance(found := self._consider(place, asked, variant), HostPlacement):
+                return hosts[place], found
         return None
 
     def _first_open(self, asked: PendingPod, variant: Variant) -> int:
@@ -315,7 +318,8 @@ class KnownHosts:
         self._closed[key] = place
         return place
 
-    def _consider(self, host: PlannedNode, asked: PendingPod, variant: Variant) -> HostPlacement | Refusal:
+    def _consider(self, place: int, asked: PendingPod, variant: Variant) -> HostPlacement | Refusal:
+        host = self._hosts.all[place]
         if self._reserved and self._reserved.keeps_off(asked.pod, host.spec.node_pool, host.spec.name):
             return TO_BE_EMPTIED
         context = self._hosts.context
@@ -323,7 +327,10 @@ class KnownHosts:
         has_devices = isinstance(found, HostPlacement) and (found.allotment is not None or context.of_node is not None)
         if has_devices and self._hosts.replay(host):
             found = evaluate_host(host, asked, variant, context)
-        return WRITTEN if isinstance(found, HostPlacement) and host.is_narrowed_by(found) else found
+        if isinstance(found, Refusal) or not host.is_narrowed_by(found):
+            return found
+        self._short.narrowed(place, host, asked, found)
+        return WRITTEN
 
 
 class ExistingNodes:

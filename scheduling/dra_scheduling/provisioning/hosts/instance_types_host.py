@@ -33,7 +33,7 @@ from dra_scheduling.provisioning.hosts.refusals import (
 )
 from dra_scheduling.provisioning.hosts.spec import Origin
 from dra_scheduling.provisioning.node_allocatable_resources import beyond
-from dra_scheduling.provisioning.pending_pod import PendingPod
+from dra_scheduling.provisioning.pending_pod import Content, PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.provisioning.planned_volumes import HostVolumes
 from dra_scheduling.provisioning.pod_requirements import Variant
@@ -185,9 +185,8 @@ class InstanceTypesHost(ResourceHost):
         if isinstance(answer, Allotment):
             return self._accept(answer)
         self.is_undecided = isinstance(answer, UnfinishedSearch)
-        is_for_all = self.types == node.types and self.requirements == node.requirements and not self.need.allowed
-        if not self.is_undecided and is_for_all and asked.content and not has_planned_claim(asked, context):
-            node.deny(asked.content, context)
+        if not self.is_undecided:
+            self._remember_denial()
         return _beside_daemons(node, answer.refusal, self.requirements)
 
     def found_devices(self) -> Iterable[MachineDevices]:
@@ -238,6 +237,19 @@ class InstanceTypesHost(ResourceHost):
             allotment=self._allotment,
             of_node=self._of_node,
         )
+
+    def _remember_denial(self) -> None:
+        """Keep the types whose devices refuse such claims whatever else a pod asks for."""
+        node, table, content = self._node, self._table, unplanned_content(self._asked, self._context)
+        if not content or self.need.allowed or node.may_regain_devices:
+            return
+        if not self._context.pools.wide():
+            # Zones decide nothing, so the answer also holds for the types with the same devices that were not asked.
+            offers = table.by_offer(self._asked.pod_class.extended)
+            alike = sum(types for offered, types in offers if offered == self.offered)
+            node.deny(content, alike & table.with_devices_of(table.class_names(self.types)), self._context)
+        elif self.requirements == node.requirements:
+            node.deny(content, self.types, self._context)
 
     def _keep(self, types: int) -> bool:
         """Narrow the host to these types and return True, unless none would remain."""
@@ -305,9 +317,9 @@ def conflicts(wanted: Iterable[Requirement], known: Requirements) -> list[Requir
     return [one for one in wanted if not known.of(one.key).is_compatible(one)]
 
 
-def has_planned_claim(asked: PendingPod, context: PlanContext) -> bool:
-    """Whether the plan has already given devices to one of the pod's claims."""
-    return any(item.claim.key in context.allocator.records for item in asked.resolved.claims)
+def unplanned_content(asked: PendingPod, context: PlanContext) -> Content:
+    """Return what the pod's claims ask for; nothing if the plan has already given devices to one of them."""
+    return () if any(item.claim.key in context.allocator.records for item in asked.resolved.claims) else asked.content
 
 
 def _beside_daemons(host: PlannedNode, refusal: Refusal, requirements: Requirements) -> Refusal:

@@ -152,7 +152,7 @@ class NewHosts:
             node_pool=template.name,
             taints=template.taints,
             min_values=template.min_values,
-            backoffs=self._hosts.backoffs(self._cluster.inventory.table(template)),
+            backoffs=self._hosts.backoffs.of(self._cluster.inventory.table(template)),
             used_up=used_up,
             has_separate_devices=has_separate_devices(template.pool.spec.template.metadata.annotations),
         )

@@ -24,6 +24,9 @@ class Origin(Enum):
     NEW = "new NodeClaim"
 
 
+IN_FLIGHT = frozenset({Origin.SETTING_UP, Origin.PLANNED})
+
+
 class HostSpec(msgspec.Struct, frozen=True, kw_only=True):
     """The properties of a host that do not change while pods are added to it.
 
