@@ -5,7 +5,7 @@ its node. A tied pod is therefore bound only to the node that a plan chose, sinc
 Pods that compete for the static volumes of one StorageClass are tied in the same way.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
@@ -36,11 +36,20 @@ class PlannedPods:
         self._pods: dict[str, tuple[Pod, frozenset[Tie]]] = {}
         self._owners: dict[Tie, dict[str, Pod]] = {}
         self._index = SelectorIndex[PodSelector]()
+        self._maybe_ready = set(cluster.inventory.claims)
+        """The NodeClaims that may have a ready node and a pod without one. They are checked when they are read."""
         for pod in cluster.pending():
             self.observe(pod.key)
 
-    def __iter__(self) -> Iterator[Pod]:
-        return (pod for pod, _ in self._pods.values())
+    def with_ready_nodes(self) -> list[Pod]:
+        """Return the pods without a node whose NodeClaim has become a ready one."""
+        waiting = {name: pods for name in sorted(self._maybe_ready) if (pods := self._awaited_by_node(name))}
+        self._maybe_ready = set(waiting)
+        return [pod for pods in waiting.values() for pod in pods]
+
+    def observe_nodes(self, claims: Iterable[str]) -> None:
+        """Take note that these NodeClaims, or their nodes, have changed."""
+        self._maybe_ready.update(claims)
 
     def may_cause(self, wake: ClusterEvent) -> bool:
         """Whether planned pods may have the domains or volumes that a refusal with these events is about."""
@@ -50,11 +59,15 @@ class PlannedPods:
         """Take over a pod, if it has a planned host."""
         cluster = self._cluster
         pod = cluster.pod(key) if cluster.inventory.claims else None
-        if pod is None or not cluster.is_pending(pod):
+        if pod is None:
+            return
+        claims = [claim.name for claim in cluster.inventory.nominated_to(pod)]
+        self.observe_nodes(claims)
+        if not cluster.is_pending(pod):
             return
         uid = pod.metadata.uid
         self._remove(uid)
-        if self.chosen.get(uid) or any(True for _ in cluster.inventory.nominated_to(pod)):
+        if self.chosen.get(uid) or claims:
             self._pods[uid] = pod, (ties := frozenset(self._ties_of(pod)))
             for tie in ties:
                 if isinstance(tie, PodSelector) and tie not in self._owners:
@@ -94,6 +107,14 @@ class PlannedPods:
         for uid in sorted(self._pods) if self._owners else ():
             if self.only_node(self._pods[uid][0]):
                 yield uid
+
+    def _awaited_by_node(self, name: str) -> list[Pod]:
+        cluster = self._cluster
+        claim = cluster.inventory.claims.get(name)
+        if claim is None or (state := cluster.node_of(claim)) is None or state.node.is_being_set_up:
+            return []
+        pods = ((cluster.pod(nominee.key), nominee.uid) for nominee in nominees_of(claim))
+        return [pod for pod, uid in pods if pod and pod.metadata.uid == uid and not pod.spec.node_name]
 
     def _node_of(self, pod: Pod) -> str:
         if nominated_nodeclaim(self._cluster, pod) is not None:

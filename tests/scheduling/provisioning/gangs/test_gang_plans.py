@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from dra_builders.manifests import HOSTNAME
 from dra_builders.shorthand import Json
 from dra_builders.worlds import SHORT, made, standard_classes
+from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import gpu_resource
 from dra_cases.turns import NOW, Play
 from dra_cli.reports.explain.explain_pod import explain_with_supply
@@ -21,6 +22,7 @@ from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimStatus
+from dra_scheduling.provisioning.gangs.waiting import pending_members
 from dra_scheduling.victims.settings import EvictionSettings, Prefer
 from dra_scheduling.wire import KubernetesObject, read
 
@@ -157,6 +159,13 @@ def test_room_that_a_higher_priority_takes_while_the_gang_waits_is_replaced() ->
     server.wait()
 
     assert (list(server.bound), server.launched) == (["other"], ["one z2"] * 4)
+
+
+def test_a_turn_reads_no_gang_whose_nodes_are_all_in_flight() -> None:
+    server = Server({})
+
+    assert server.made
+    assert calls_to(lambda: server.wait(1), pending_members) == [0]
 
 
 def test_an_explanation_finds_the_held_nodes_without_the_loop() -> None:
