@@ -17,7 +17,7 @@ from typing import Any
 
 from dra_access.gpu_use.idle_spells import SeriesSource
 from dra_access.gpu_use.prometheus import PrometheusServer
-from dra_operator.process_copy import ProcessCopy, has_memory_for_copy
+from dra_operator.process_copy import CopyFailure, ProcessCopy, has_memory_for_copy
 from dra_scheduling.model.expiry import YOUNG_OBJECTS, expire_caches
 
 COLLECTION_SECONDS = 60.0
@@ -46,7 +46,9 @@ class OperatorHost:
         # The first clock is cheaper to read. In a copy of the process, the second one starts again.
         return lambda: self.monotonic() >= end and not began <= self.cpu_seconds() < began + seconds
 
-    def run_on_copy[T](self, work: Callable[[], T], done: Callable[[T | None], None]) -> Callable[[], None]:
+    def run_on_copy[T](
+        self, work: Callable[[], T], done: Callable[[T | CopyFailure | None], None]
+    ) -> Callable[[], None]:
         """Start the work on a snapshot of the process, and return what kills it. Raises `OSError` if it cannot."""
         if not has_memory_for_copy():
             raise OSError("the memory limit is less than twice the memory in use")

@@ -10,8 +10,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
+from structlog.testing import capture_logs
 
 from dra_operator.process_copy import ProcessCopy, has_memory_for_copy
+from dra_operator.roles.scheduler.background import CopyBackground
+from dra_scheduling.cycle.events import SearchEnded
 
 
 def started(work: Callable[[], object], seconds: int = 60) -> tuple[ProcessCopy, queue.SimpleQueue]:
@@ -37,14 +40,35 @@ def test_it_forks_beside_other_threads_without_a_warning() -> None:
     assert caught == []
 
 
-def test_an_error_a_kill_and_the_deadline_end_without_a_result() -> None:
+def test_a_copy_that_its_caller_kills_has_neither_result_nor_failure() -> None:
     killed, results = started(signal.pause)
     killed.kill()
 
     assert results.get() is None
-    assert started(lambda: 1 / 0)[1].get() is None
-    assert started(signal.pause, seconds=1)[1].get() is None
     killed.kill()
+
+
+@pytest.mark.parametrize(
+    ("work", "cause"),
+    [
+        (lambda: 1 / 0, "ZeroDivisionError"),
+        (threading.Lock, "cannot pickle"),
+        (signal.pause, "took more than 1 seconds"),
+        (lambda: signal.raise_signal(signal.SIGKILL), "lack of memory"),
+    ],
+)
+def test_a_copy_that_fails_says_why(work: Callable[[], object], cause: str) -> None:
+    assert cause in started(work, seconds=1 if work is signal.pause else 60)[1].get().error
+
+
+def test_a_failed_search_is_logged_and_ends_without_a_result() -> None:
+    ended = queue.SimpleQueue()
+
+    with capture_logs() as logs:
+        CopyBackground(ended.put).start(7, lambda: 1 / 0)
+        assert ended.get() == SearchEnded(7, None)
+
+    assert [(line["log_level"], "ZeroDivisionError" in line["error"]) for line in logs] == [("warning", True)]
 
 
 def test_without_a_thread_to_wait_for_it_there_is_no_copy(monkeypatch: pytest.MonkeyPatch) -> None:
