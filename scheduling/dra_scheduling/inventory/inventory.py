@@ -20,7 +20,7 @@ from dra_scheduling.inventory.machine import Machine, machine_of
 from dra_scheduling.inventory.machine_table import MachineTable
 from dra_scheduling.inventory.nodepool_templates import PoolTemplate, template_of
 from dra_scheduling.inventory.nodepool_validation import pool_faults
-from dra_scheduling.inventory.nominations import REQUESTED_DRIVERS, nominees_of, with_nominees
+from dra_scheduling.inventory.nominations import nominees_of, with_decided
 from dra_scheduling.inventory.observed_nodes import expected_in, is_odd
 from dra_scheduling.inventory.replacements import UNFIT, is_replacement
 from dra_scheduling.model.claims import ResourceClaimTemplate
@@ -313,7 +313,7 @@ class Inventory:
     def _settle(self, name: str) -> ClusterEvent:
         """Let the NodeClaim be what the API says, with what was decided about it since."""
         known, pending = self._known.get(name), self._pending.get(name)
-        now = known if pending is None else pending if known is None else _with_decided(known, pending)
+        now = known if pending is None else pending if known is None else with_decided(known, pending)
         if (before := exchange(self.claims, name, now)) is not None:
             self._unlist(before)
         self.foreign.set_claim(name, now)
@@ -426,11 +426,6 @@ def _prospects(claim: NodeClaim) -> tuple[object, ...]:
     """Return what of a NodeClaim decides what its pool may still make: its machine, and whether it has failed."""
     ended = tuple(one.type for one in claim.status.conditions if one.status == "False")
     return claim.metadata.labels, claim.metadata.is_deleting, ended, UNFIT in claim.metadata.annotations
-
-
-def _with_decided(known: NodeClaim, decided: NodeClaim) -> NodeClaim:
-    """Return the NodeClaim as the API has it, with the pods that it was decided to take since."""
-    return with_nominees(known, nominees_of(decided), decided.metadata.annotations.get(REQUESTED_DRIVERS, ""))
 
 
 def _content(rules: tuple[DeviceTaintRule, ...]) -> list[tuple[str, object]]:

@@ -70,6 +70,11 @@ def with_nominees(claim: NodeClaim, nominees: Iterable[Nominee], drivers: str = 
     return replace(claim, metadata=replace(claim.metadata, annotations={**claim.metadata.annotations, **added}))
 
 
+def with_decided(known: NodeClaim, decided: NodeClaim) -> NodeClaim:
+    """Return the NodeClaim as the API has it, with the pods that it was decided to take since."""
+    return with_nominees(known, nominees_of(decided), decided.metadata.annotations.get(REQUESTED_DRIVERS, ""))
+
+
 def requested_drivers(claim: NodeClaim) -> tuple[str, ...]:
     """Return the drivers whose devices have to appear on the node itself."""
     parts = claim.metadata.annotations.get(REQUESTED_DRIVERS, "").split(",")

@@ -1,6 +1,6 @@
 """The plan for new nodes, for the pods that no node took and that the provisioner has gathered since its last plan."""
 
-from collections.abc import Generator, Iterator
+from collections.abc import Generator, Iterator, Sequence
 from functools import partial
 from typing import cast
 
@@ -11,7 +11,7 @@ from dra_scheduling.cycle.attempts.job_attempts import JobAttempts
 from dra_scheduling.cycle.attempts.reporting import Reporting
 from dra_scheduling.cycle.background.plan_search import find_plan
 from dra_scheduling.cycle.background.searches import PLAN, TooLongError
-from dra_scheduling.cycle.decisions import Decisions, decided
+from dra_scheduling.cycle.decisions import Decisions, PodCondition, decided
 from dra_scheduling.cycle.holds.lent_holds import lent_by_trial
 from dra_scheduling.cycle.nodes.batch_window import is_for_nodes
 from dra_scheduling.cycle.nodes.provisioner import FindPlan, Provisioner
@@ -49,10 +49,10 @@ def plan_nodes(
             plan = yield from provisioner.plan(left, now, find)
     except TooLongError:
         # The plan goes on in the background, and a later call takes it over.
-        provisioner.gather_again(left, now)
-        for one in left:
-            attempts.pods.settle(one, now)
+        _gather_again(attempts, provisioner, left, now)
         return reporting.completed(others)
+    answered = {condition.pod.metadata.uid for condition in _conditions_of(plan)}
+    _gather_again(attempts, provisioner, [one for one in left if one.pod.metadata.uid not in answered], now)
     _settle_plan(attempts, reporting, provisioner, plan, now)
     conditions = (*others.conditions, *plan.conditions)
     return reporting.completed(replace(plan, bind_groups=others.bind_groups, conditions=conditions))
@@ -78,6 +78,17 @@ def _last_attempts(
             found[uid] = replace(known[uid], pod=pod)
 
 
+def _conditions_of(plan: Decisions) -> tuple[PodCondition, ...]:
+    return *plan.conditions, *(one for order in plan.node_claims for one in order.nominated)
+
+
+def _gather_again(attempts: JobAttempts, provisioner: Provisioner, refusals: Sequence[Refused], now: float) -> None:
+    """Leave these pods to a later plan."""
+    provisioner.gather_again(refusals, now)
+    for refused in refusals:
+        attempts.pods.settle(refused, now)
+
+
 def _settle_plan(
     attempts: JobAttempts, reporting: Reporting, provisioner: Provisioner, plan: Decisions, now: float
 ) -> None:
@@ -85,7 +96,7 @@ def _settle_plan(
     queue, searches, preemption = attempts.pods.queue, attempts.background.searches, attempts.preemption
     missed = searches.by_key[PLAN].missed if searches.is_planning else ClusterEvent.NOTHING
     searches.end(PLAN)
-    for condition in (*plan.conditions, *(one for order in plan.node_claims for one in order.nominated)):
+    for condition in _conditions_of(plan):
         reporting.settle(condition, now)
         if (
             isinstance(condition, Refused)

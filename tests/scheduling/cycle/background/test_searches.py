@@ -11,10 +11,10 @@ from dra_cases.gpu_clusters import objects
 from dra_cases.hard_searches import dominoes, hard_gang, many_new_nodes
 from dra_cases.victim_fleets import full, with_gangs
 from dra_scheduling.cluster.statement import Statement
-from dra_scheduling.cycle.background import early_checks
+from dra_scheduling.cycle.background import attempt_search, early_checks
 from dra_scheduling.cycle.events import LeadershipChanged, SearchEnded
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
-from dra_scheduling.cycle.search_policy import SMALL_CROWD
+from dra_scheduling.cycle.search_policy import SMALL_CROWD, UNFINISHED_SECONDS
 from dra_scheduling.gangs.job_placement import MANY_PODS
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod
@@ -244,6 +244,19 @@ def test_victims_that_were_found_in_the_background_are_evicted() -> None:
     assert (sorted(world.victims), len(found)) == (sorted(found), 4)
 
 
+def test_a_search_for_victims_whose_copy_is_lost_has_a_time_limit_in_the_loop(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(attempt_search, "LAST_SEARCH_SECONDS", 0.0)
+    world, _ = reclaiming()
+
+    world.finish(is_lost=True)
+
+    assert (world.victims, world.searches.started) == ([], [])
+    assert all(attempt_search.CANCELLED in message for message in world.says.values())
+    world.run(UNFINISHED_SECONDS)
+    world.finish()
+    assert len(world.victims) == 4
+
+
 def test_only_gangs_like_those_in_line_skip_the_short_search_for_victims() -> None:
     said = with_gangs(full(10), 4, 2)
     said["groups"]["odd"] = {"min": 2, "queue": "own"}
@@ -354,7 +367,11 @@ def test_small_pods_are_placed_during_a_plan_which_names_only_pods_that_are_left
         world.drop(Pod, name)
     assert list(world.placed) == ["small"]
 
-    decisions = world.finish() + (world.finish() if deleted else [])
+    decisions = world.finish()
+    for order in (order for one in decisions for order in one.node_claims):
+        world.write_node_claim(order.claim)
+    decisions += world.run(1.5)
+    decisions += world.finish() if world.searches.started else []
     orders = [order for one in decisions for order in one.node_claims]
     nominated = {one.pod.metadata.name for order in orders for one in order.nominated}
     assert nominated == {f"p{number}" for number in range(8)} - set(deleted)
