@@ -34,7 +34,7 @@ from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.placeholder_daemons import daemons_evicted_by
 from dra_scheduling.provisioning.reserved_capacity import ReservedCapacity
 from dra_scheduling.provisioning.result import with_unusable_pools
-from dra_scheduling.provisioning.who_provisions import is_beyond_karpenter, needs_dra
+from dra_scheduling.provisioning.who_provisions import is_beyond_karpenter
 from dra_scheduling.wire import KubernetesObject
 
 MOST_IN_FLIGHT, MOST_ASKED = 64, 4
@@ -62,13 +62,34 @@ class _Supply:
             (self.limits.within(pool, table), capacity.left(pool, ()).used_up, self.backoffs.of(table))
             for pool, table in tables
         ]
-        self.offer = inventory.revision, cluster.classes.revision, left
+        self.wide, self.has_hosts = _wide_drivers(cluster), bool(left or flying)
+        self.offer = inventory.revision, cluster.classes.revision, left, self.wide, self.has_hosts
         """All that the answers of the NodePools depend on."""
 
     @cached_property
     def situation(self) -> PendingChanges:
         """What a plan would anticipate, without the pods that terminate."""
         return PendingChanges.of(self._cluster, _END_OF_TIME, may_exceed=False)
+
+    def state_of(self, claims: Sequence[NodeClaim]) -> object:
+        """Return what the room of these NodeClaims depends on; None if they are too many to be asked."""
+        cluster = self._cluster
+        if len(claims) > MOST_ASKED:
+            return None
+        return [
+            (
+                claim.name,
+                claim in self.situation.in_flight,
+                claim.spec,
+                claim.metadata.labels,
+                (state := cluster.node_of(claim)) and (state.node.metadata.labels, state.node.spec, state.allocatable),
+                [pod.metadata.uid for pod in cluster.nominated_pods(claim) if self._is_to_come(pod)],
+            )
+            for claim in claims
+        ]
+
+    def _is_to_come(self, pod: Pod) -> bool:
+        return self._cluster.is_pending(pod) or pod.metadata.uid in self.situation.going
 
 
 class ExhaustedSupply:
@@ -102,8 +123,7 @@ class ExhaustedSupply:
         """Return a value that changes whenever a proof may end."""
         if (supply := self._read(now)) is None:
             return None
-        states = self._state_of(supply.flying), self._state_of(supply.with_devices)
-        return supply.offer, states, bool(self._cluster.pools.wide())
+        return supply.offer, supply.state_of(supply.flying), supply.state_of(supply.with_devices)
 
     def refusals(self, pod: Pod, now: float) -> Refusals:
         """Return why no NodePool makes a node for the pod; nothing if it may get one, or a place on one in flight."""
@@ -134,8 +154,13 @@ class ExhaustedSupply:
 
     def _read(self, now: float) -> _Supply | None:
         """Return the present supply; None while too many NodeClaims are in flight."""
+        if self._supply is not None and self._supply.wide != _wide_drivers(self._cluster):
+            self._supply = None
         if self._supply is None and len(self._flying) <= MOST_IN_FLIGHT:
-            self._supply = _Supply(self._cluster, [self._flying[name] for name in sorted(self._flying)], now)
+            try:
+                self._supply = _Supply(self._cluster, [self._flying[name] for name in sorted(self._flying)], now)
+            except Exception:  # noqa: BLE001  the plan meets the same defect, and reports it
+                return None
             if self._supply.offer != self._offer:
                 self._offer, self._of_pools, self._of_claims = self._supply.offer, {}, {}
         return self._supply
@@ -144,11 +169,9 @@ class ExhaustedSupply:
         cluster = self._cluster
         if isinstance(resolved := usable_claims(cluster, pod), Refusal):
             return ()
-        # Devices come free without any change of supply. That matters where a claim has some already, which it loses
-        # with its last user, and where a new node reaches devices that belong to no node.
-        has_hosts = supply.flying or cluster.inventory.templates()
+        # A claim loses its devices with its last user, without any change of supply.
         is_allocated = any(item.allocation is not None for item in resolved.claims)
-        if has_hosts and (is_allocated or (needs_dra(cluster, pod) and cluster.pools.wide())):
+        if is_allocated and supply.has_hosts:
             return ()
         asks_for = cluster.pod_classes.lasting_key(pod, resolved)
         key = asks_for, is_beyond_karpenter(cluster, pod), daemons_evicted_by(cluster, (pod,))
@@ -163,7 +186,7 @@ class ExhaustedSupply:
 
     def _ask_pools(self, supply: _Supply, pod: Pod, *, names_nodes: bool = False) -> Refusals:
         cluster, tried = self._cluster, TriedHosts()
-        if (asked := self._asked(pod)) is None:
+        if (asked := self._asked(pod)) is None or (supply.has_hosts and self._may_use(asked, supply.wide)):
             return ()
         with cluster.statement():
             hosts = Hosts(cluster, BUDGET, supply.now, PendingChanges(), supply.backoffs)
@@ -180,7 +203,7 @@ class ExhaustedSupply:
     def _is_refused_in_flight(self, supply: _Supply, pod: Pod, key: Hashable, *, needs_devices: bool) -> bool:
         """Whether no NodeClaim in flight takes the pod beside those that it was made for."""
         claims = supply.with_devices if needs_devices else supply.flying
-        if not claims or (state := self._state_of(claims)) is None:
+        if not claims or (state := supply.state_of(claims)) is None:
             return not claims
         if self._of_claims.get(needs_devices, (None,))[0] != state:
             self._of_claims[needs_devices] = state, {}
@@ -202,21 +225,13 @@ class ExhaustedSupply:
             has_host = any(known.find(asked, number, tried) for number in _required_variants(asked))
             return not (has_host or _is_undecided(hosts))
 
-    def _state_of(self, claims: Sequence[NodeClaim]) -> object:
-        """Return what the room of these NodeClaims depends on; None if they are too many to be asked."""
-        cluster = self._cluster
-        if len(claims) > MOST_ASKED:
-            return None
-        return [
-            (
-                claim.name,
-                claim.spec,
-                claim.metadata.labels,
-                (state := cluster.node_of(claim)) and (state.node.metadata.labels, state.node.spec, state.allocatable),
-                [(pod.metadata.uid, cluster.is_pending(pod)) for pod in cluster.nominated_pods(claim)],
-            )
-            for claim in claims
-        ]
+    def _may_use(self, asked: PendingPod, drivers: frozenset[str]) -> bool:
+        """Whether the pod may get devices of these drivers."""
+        if drivers and any(map(self._cluster.classes.serving, asked.pod_class.extended)):
+            return True
+        requests = (request for claim in asked.pod_class.claims for request in claim.requests)
+        selections = (way.criteria.selection for request in requests for way in request.alternatives)
+        return any(selection.may_select(driver) for selection in selections for driver in drivers)
 
     def _asked(self, pod: Pod) -> PendingPod | None:
         cluster = self._cluster
@@ -226,6 +241,11 @@ class ExhaustedSupply:
         if not isinstance(found, PodClass) or found.refusal is not None:
             return None
         return PendingPod(pod, found, resolved, cluster.classes, cluster.features)
+
+
+def _wide_drivers(cluster: Cluster) -> frozenset[str]:
+    """Return the drivers with devices that a new node may reach. These come free without any change of supply."""
+    return frozenset(pool.key.driver for pool in cluster.pools.wide())
 
 
 def _without_volumes(pod: Pod) -> Pod:

@@ -244,10 +244,18 @@ def test_a_gang_is_planned_for_if_one_of_its_pods_may_get_a_node() -> None:
 
 
 def test_a_pod_that_could_use_devices_of_no_node_is_planned_for() -> None:
-    world = World(SOLD_OUT)
+    world = World(SOLD_OUT).submit().at_rest()
+
     world.add({"slices": [{"pool": "wide", "node": {"zone": ["z1"]}, "devices": ["remote"]}]})
 
-    assert world.submit(["w"]).at_rest().with_node == ["w"]
+    assert world.at_rest().with_node == ["w-0"]
+
+
+def test_devices_of_no_node_that_a_pod_does_not_select_cost_it_no_plan() -> None:
+    world = World(SOLD_OUT)
+    world.add({"slices": [{"driver": "b", "pool": "wide", "node": "all", "devices": ["remote"]}]})
+
+    assert world.submit().at_rest().plans == 0
 
 
 CHANGED_REASONS: dict[str, tuple[Json, Callable[[World], object], str]] = {
