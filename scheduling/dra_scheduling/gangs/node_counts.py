@@ -11,6 +11,7 @@ from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.free_devices import NO_PROFILE
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.extended_resources.resource_names import is_extended_name
@@ -26,6 +27,8 @@ Each device that those have makes it `WAY_PER_DEVICE` less, so that there is roo
 """
 WAY_PER_DEVICE = 1 << 10
 Alternatives = Sequence[FlatRequest]
+Wanted = tuple[DeviceCriteria, ...]
+"""Each device of a pod meets one of these criteria, unless it comes from a device plugin."""
 
 
 class LeastNeed(NamedTuple):
@@ -35,6 +38,11 @@ class LeastNeed(NamedTuple):
     resources: Mapping[str, int]
     requests: Sequence[Alternatives]
     devices: int
+
+    @property
+    def wanted(self) -> Wanted:
+        """The criteria of all `requests`."""
+        return tuple(dict.fromkeys(ask.alternative.criteria for alternatives in self.requests for ask in alternatives))
 
 
 class NodeCounts(NamedTuple):
@@ -141,11 +149,23 @@ def needs_of(cluster: Cluster, classes: Sequence[PodClass], shared: Collection[i
     return least.devices or sum(one for name, one in least.resources.items() if is_extended_name(name)), least.resources
 
 
+def wanted_by(cluster: Cluster, classes: Sequence[PodClass], shared: Collection[int]) -> Wanted:
+    """Return the criteria of the classes' devices, whichever of their extended resources DRA serves."""
+    offered = frozenset[str]().union(*(pod_class.needs.extended for pod_class in classes))
+    counter = NodeCounter(cluster, classes, shared)
+    needs = map(counter.least_need, (offered, *(offered - {name} for name in sorted(offered))))
+    return tuple(dict.fromkeys(criteria for least in needs if least for criteria in least.wanted))
+
+
+def plugin_devices(amounts: Mapping[str, int]) -> int:
+    """Return the number of device plugins' devices among these amounts."""
+    return sum([amount for name, amount in amounts.items() if amount > 0 and is_extended_name(name)])
+
+
 def idle_devices(cluster: Cluster, state: NodeState, ledger: Ledger | None = None) -> int | None:
     """Return a node's free devices, from DRA or a device plugin; None where they are shared, split or attached."""
     pools = cluster.pools.on_node(state.place)
     if any(one.shareable or one.profile is not NO_PROFILE or cluster.pools.is_shared(one.key) for one in pools):
         return None
-    of_plugins = sum(max(amount, 0) for name, amount in state.free.items() if is_extended_name(name))
     ledger = cluster.ledger if ledger is None else ledger
-    return of_plugins + sum(pool.free_devices(ledger).free.bit_count() for pool in pools)
+    return plugin_devices(state.free) + sum(pool.free_devices(ledger).free.bit_count() for pool in pools)

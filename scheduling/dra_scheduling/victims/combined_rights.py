@@ -4,13 +4,14 @@ Each victim goes on the first ground that allows it. Those of the job's own queu
 `ReclaimAndMove` adds moves to this.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
+from copy import copy
 
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.model.crds.bindrequests import OVERRUN, OVERRUNS
-from dra_scheduling.queues.amounts import NO_AMOUNTS
+from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from dra_scheduling.queues.reclaim_rights import Aftermath, ReclaimRights, growth
 from dra_scheduling.victims.eviction_units import FREE, OWN_WORK_RANK, Tier, Unit, occupants_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
@@ -45,6 +46,7 @@ class CombinedRights(Reclaim):
             occupants.cluster.charges.freed_by([one.pod for one in own if not one.job.is_placeholder]) if own else {}
         )
         super().__init__(occupants, preemptor, freed.get(queue, NO_AMOUNTS))
+        self._by_released: dict[Hashable, CombinedRights] = {}
         # A job that may not reclaim still has the other grounds. The verdicts on borrowers keep the refusal.
         self.refusal = ""
 
@@ -92,11 +94,34 @@ class CombinedRights(Reclaim):
         refused = refused or self._beside_overruns(overruns, reclaimed)
         return self._refused(self._with_own(units, reclaimed), reclaimed) if reclaimed and not refused else refused
 
+    def hopeless(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
+        """Return the borrowers that the job has no right to, even if all its own pods among these units go.
+
+        Each unit alone is judged as if all lower priorities of the queue went, but most of these are on other nodes.
+        """
+        if self.may_free_quota or (released := self._released_by(units)) == self._reclaimer.released:
+            return {}
+        if (key := frozenset(released.items())) not in self._by_released:
+            narrower = self._by_released[key] = copy(self)
+            narrower._reclaimer = replace(self._reclaimer, released=released)  # noqa: SLF001 - its own copy
+            narrower._demand(self._reclaimer.demand)  # noqa: SLF001 - its own copy
+        narrower = self._by_released[key]
+        return {unit: why for unit in self.reclaimed(units) if (why := Reclaim.protection(narrower, unit))}
+
     def exceeds_share(self, units: Sequence[Unit]) -> bool:
         """Whether the job takes its queue further above its fair share than these victims take it back."""
-        queue = self._job.queue
-        more = growth(self._reclaimer.demand, self._freed(queue, occupants_of(units)))
-        return Aftermath(self._table).exceeds_share(queue, more)
+        return self._exceeds_share([self._reclaimer.demand], occupants_of(units))
+
+    def exceeds_share_anywhere(self, victims: Iterable[Occupant]) -> bool:
+        """Whether it `exceeds_share` with whichever models it gets. Of a gang that may mix them, that is not known."""
+        demand, optional = self._reclaimer.demand, self._reclaimer.optional
+        demands = [demand, *(plus(demand, {model: amount}) for model, amount in optional.items())]
+        return not (optional and self._demanding[1:]) and self._exceeds_share(demands, victims)
+
+    def _exceeds_share(self, demands: Iterable[Amounts], victims: Iterable[Occupant]) -> bool:
+        queue, shares = self._job.queue, Aftermath(self._table)
+        freed = self._freed(queue, list(dict.fromkeys(victims)))
+        return all(shares.exceeds_share(queue, growth(demand, freed)) for demand in demands)
 
     def makes_up_for_guess(self, units: Sequence[Unit]) -> bool:
         """Whether the queue's share calls for victims of its own, while a part of what it uses is only guessed."""
@@ -111,11 +136,17 @@ class CombinedRights(Reclaim):
 
     def _with_own(self, units: Sequence[Unit], reclaimed: Sequence[Unit]) -> ReclaimRights:
         """Return the right to the reclaimed units, once the own ones are gone."""
+        queues = frozenset(unit.job.queue for unit in reclaimed)
+        return ReclaimRights(self._table, replace(self._reclaimer, released=self._released_by(units)), queues)
+
+    def _released_by(self, units: Sequence[Unit]) -> Amounts:
         queue = self._job.queue
         own = (unit for unit in units if unit.job.queue == queue and not unit.job.is_placeholder)
-        released = plus(self._freed(queue, occupants_of(own)), self._own_placeholders)
-        queues = frozenset(unit.job.queue for unit in reclaimed)
-        return ReclaimRights(self._table, replace(self._reclaimer, released=released), queues)
+        return plus(self._freed(queue, occupants_of(own)), self._own_placeholders)
+
+    def _demand(self, demand: Amounts) -> None:
+        super()._demand(demand)
+        self._by_released = {}
 
     def _beside_overruns(self, overruns: Collection[Unit], reclaimed: Sequence[Unit]) -> dict[Unit, str]:
         """Return the units that may not go in one plan with these overruns.

@@ -3,8 +3,10 @@
 Each victim is judged by one of the two rights: it moves if it may not be reclaimed, or go on another ground.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from copy import copy
+from functools import cached_property
+from itertools import chain
 from math import inf
 from typing import Self
 
@@ -13,8 +15,8 @@ from dra_scheduling.model.crds.bindrequests import RECLAIM
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.combined_rights import CombinedRights
 from dra_scheduling.victims.consolidation import STUCK, Consolidate, may_move
-from dra_scheduling.victims.eviction_units import FREE, OWN_WORK_RANK, Cost, Tier, Unit
-from dra_scheduling.victims.occupants import Occupants, VictimAttributes
+from dra_scheduling.victims.eviction_units import FREE, OWN_WORK_RANK, Cost, Tier, Unit, occupants_of
+from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim
 from dra_scheduling.victims.rights import Rights, SearchLimits
@@ -36,8 +38,14 @@ class ReclaimAndMove(Rights):
     @property
     def is_relevant(self) -> bool:
         """Whether each right has candidates, and idle and borrowed devices may be enough: a move frees none."""
-        has_both = bool(self.reclaim.victim_attributes and self._move.victim_attributes)
-        return has_both and self._move.has_enough_with(self.reclaim.tiers)
+        having, kinds = self._occupants.having, self.reclaim.victim_attributes
+        if not (kinds and self._move.victim_attributes) or self._is_next_victim(having(self._own_kinds)):
+            return False
+        return self._move.has_enough_with(pod for kind in kinds for pod in having((kind,)))
+
+    def has_enough(self, check: Callable[[], object]) -> bool:
+        """Whether they may be enough if only those count that could really go. This can read every borrower."""
+        return self._move.has_enough_with(self.reclaim.possible_victims(check))
 
     @property
     def retry_at(self) -> float:
@@ -96,9 +104,38 @@ class ReclaimAndMove(Rights):
             refused = dict.fromkeys(moved, self._move.refusal)
         return {**refused, **self.reclaim.unjustified(lost)}
 
-    def rules_out(self, nodes: Collection[str], least: Cost) -> Refusal | None:  # noqa: ARG002 - it includes reclaim
-        """Return a refusal if no move in the domain is cheap enough. Reclaim alone has been tried."""
+    def hopeless(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
+        """Return the units that can only move, if they may not, or if the job would be the next victim with any."""
+        paid = [unit for unit in units if unit.tier != FREE]
+        claimed = [unit for unit in paid if not self.must_move(unit)]
+        unclaimed = self.reclaim.hopeless(claimed)
+        lost = dict.fromkeys(unit for unit in claimed if unit not in unclaimed)
+        if self._is_next_victim(occupants_of(unit for unit in units if unit.tier == FREE or unit in lost)):
+            return {unit: self._move.refusal for unit in paid if unit not in lost}
+        return {unit: why for unit in unclaimed if (why := self._why_unmovable(unit))}
+
+    def rules_out(self, nodes: Collection[str], least: Cost, remote: Sequence[Occupant]) -> Refusal | None:  # noqa: ARG002 - it includes reclaim
+        """Return a refusal if no move in the domain is allowed and cheap enough. Reclaim alone has been tried."""
+        if self._is_next_victim(self._own_victims(nodes, remote)):
+            return STUCK
         return None if self._move.may_complete(nodes, self.reclaim.tiers) else STUCK
+
+    def _is_next_victim(self, lost: Iterable[Occupant]) -> bool:
+        """Whether the job may move nobody wherever it goes, even if these pods go and make room in its share."""
+        reclaim = self.reclaim
+        return bool(self._move.refusal) and isinstance(reclaim, CombinedRights) and reclaim.exceeds_share_anywhere(lost)
+
+    def _own_victims(self, nodes: Collection[str], remote: Sequence[Occupant]) -> Iterator[Occupant]:
+        """Yield the pods of the job's queue that may go in the domain, and the other members of their jobs."""
+        occupants, own = self._occupants, self._own_kinds
+        pods = [pod for pod in chain(remote, *(occupants.on[node] for node in nodes)) if pod.attributes in own]
+        yield from pods
+        for job in {pod.job.key: pod.job for pod in pods if pod.is_grouped}.values():
+            yield from chain(occupants.of(self._cluster.jobs.members(job)), *occupants.groups.get(job.key, {}).values())
+
+    @cached_property
+    def _own_kinds(self) -> set[VictimAttributes]:
+        return {kind for kind in self.reclaim.tiers if kind.queue == self._job.queue}
 
     def _why_unmovable(self, unit: Unit) -> str:
         return self._move.verdict_on(unit) or self._move.why_tied(unit) or self._move.why_too_dear(unit)

@@ -1,22 +1,27 @@
 """Counts for how many pods of a job the nodes with idle devices have room. In a full cluster these are few.
 
 The count can only prove that a job does not fit. It asks no node's rules, so it is cheap for any number of jobs.
+Partitions and shares are counted for each sort of request, since the rest of a card is room only for some.
 """
 
 from collections.abc import Iterable, Iterator
 from itertools import islice
+from math import inf
 from typing import NamedTuple
 
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.queue_state import IdleNode, IdleRoomState
+from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.reserved_devices import left_over
-from dra_scheduling.gangs.node_counts import idle_devices, needs_of
+from dra_scheduling.gangs.node_counts import Wanted, idle_devices, needs_of, plugin_devices, wanted_by
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.change_log import Everything
 from dra_scheduling.victims.consolidation import freed_devices
 from dra_scheduling.victims.occupants import Occupant
 from dra_scheduling.victims.search.bounds import PodDemand
+from dra_scheduling.victims.search.device_gaps import KEPT_WANTED, DeviceGaps
 
 FEW_NODES = 128
 
@@ -28,15 +33,22 @@ class PodSizes(NamedTuple):
     devices: int
     cpu: int
     memory: int
+    wanted: Wanted
 
 
 def sizes_of(cluster: Cluster, demands: Iterable[PodDemand]) -> tuple[PodSizes, ...]:
     """Return the sizes of those demands that ask for devices."""
-    found = ((one.count, *needs_of(cluster, one.classes, one.shared)) for one in demands)
+    found = ((one, *needs_of(cluster, one.classes, one.shared)) for one in demands)
     return tuple(
-        PodSizes(count, devices, others.get("cpu", 0), others.get("memory", 0))
-        for count, devices, others in found
-        if devices and count
+        PodSizes(
+            demand.count,
+            devices,
+            others.get("cpu", 0),
+            others.get("memory", 0),
+            wanted_by(cluster, demand.classes, demand.shared),
+        )
+        for demand, devices, others in found
+        if devices and demand.count
     )
 
 
@@ -51,7 +63,10 @@ class IdleRoom:
         self._cluster, self._state = cluster, state
         self._cursor = -1
         self._answers: dict[tuple[PodSizes, bool], bool] = {}
-        self._left_over: dict[str, tuple[Hold, IdleNode]] = {}
+        self._usable: dict[Wanted, dict[str, IdleNode]] = {}
+        self._parts: dict[str, dict[Wanted, int | None]] = {}
+        """By node with partitions or shares, how many it has for each sort of request."""
+        self._left_over: dict[str, tuple[Hold, dict[Wanted, int | None]]] = {}
         """By reserved node, its hold, and what that leaves to the pods which it keeps out."""
 
     def look(self) -> None:
@@ -62,9 +77,10 @@ class IdleRoom:
         for name in {*cluster.nodes, *known} if changed is Everything.EVERYTHING else changed.union(moved):
             self._left_over.pop(name, None)
             before, now = known.get(name), self._read(name)
-            if now == before:
+            if self._parts.pop(name, None) is None and now == before:
                 continue
             self._answers.clear()
+            self._usable.clear()
             if now is None:
                 del known[name]
                 self._state.fresh.discard(name)
@@ -82,6 +98,8 @@ class IdleRoom:
     def forget(self) -> None:
         """Forget all nodes, so that the next `look` marks each as fresh."""
         self._cursor = -1
+        self._usable.clear()
+        self._parts.clear()
         self._left_over.clear()
         self._state.nodes.clear()
         self._state.fresh.clear()
@@ -102,20 +120,41 @@ class IdleRoom:
         Only the reservations of nodes with room are judged. To ask all of them takes several times as long.
         """
         reserved, nodes = self._cluster.reservations, dict(self._taking_one(sizes))
-        holds = [hold for name, one in nodes.items() if not one.is_open and (hold := reserved.on(name))]
+        holds = [hold for name, one in nodes.items() if one.reservation and (hold := reserved.on(name))]
         if self._cursor < 0 or not holds:
             return False
         closed = reserved.wholly_closed_among(pod, {one.beneficiary: reserved.terms[one.beneficiary] for one in holds})
-        nodes |= {one.node: self._beside(one) for one in holds if one.beneficiary in closed}
+        nodes |= {one.node: self._beside(one, sizes.wanted) for one in holds if one.beneficiary in closed}
         return not has_room(sizes, nodes.values())
 
-    def _beside(self, hold: Hold) -> IdleNode:
+    def _beside(self, hold: Hold, wanted: Wanted) -> IdleNode:
         cluster, known = self._cluster, self._left_over.get(hold.node)
         if known is None or known[0] is not hold:
+            known = self._left_over[hold.node] = hold, {}
+        if wanted not in known[1]:
             ledger = left_over(cluster.reservations, hold.reservation, cluster.ledger) if hold.reservation else None
-            devices = idle_devices(cluster, cluster.nodes[hold.node], ledger)
-            known = self._left_over[hold.node] = hold, self._state.nodes[hold.node]._replace(devices=devices)
-        return known[1]
+            keep_bounded(known[1], wanted, self._count(hold.node, wanted, ledger), KEPT_WANTED)
+        return self._state.nodes[hold.node]._replace(devices=known[1][wanted])
+
+    def _nodes_for(self, wanted: Wanted) -> dict[str, IdleNode]:
+        """Return the nodes with idle devices, as pods see them that want these."""
+        if (found := self._usable.get(wanted)) is None:
+            found = keep_bounded(self._usable, wanted, dict(self._state.nodes), KEPT_WANTED)
+            for name in [name for name, idle in found.items() if idle.devices is None]:
+                if wanted not in (known := self._parts.setdefault(name, {})):
+                    keep_bounded(known, wanted, self._count(name, wanted), KEPT_WANTED)
+                if known[wanted] == 0:
+                    del found[name]
+                else:
+                    found[name] = found[name]._replace(devices=known[wanted])
+        return found
+
+    def _count(self, name: str, wanted: Wanted, ledger: Ledger | None = None) -> int | None:
+        cluster, state = self._cluster, self._cluster.nodes[name]
+        if (whole := idle_devices(cluster, state, ledger)) is not None:
+            return whole
+        gaps = DeviceGaps.on(cluster, name, wanted, ledger)
+        return plugin_devices(state.free) + int(served) if gaps and (served := gaps.served({})) < inf else None
 
     def few_nodes(self, sizes: PodSizes) -> list[str] | None:
         """Return the nodes that may take one such pod; None if there are many, or before the first look."""
@@ -126,9 +165,9 @@ class IdleRoom:
 
     def _taking_one(self, sizes: PodSizes) -> Iterator[tuple[str, IdleNode]]:
         one_pod = sizes._replace(pods=1)
-        return (named for named in self._state.nodes.items() if has_room(one_pod, named[1:]))
+        return (named for named in self._nodes_for(sizes.wanted).items() if has_room(one_pod, named[1:]))
 
-    def without(self, victims: Iterable[Occupant]) -> list[IdleNode]:
+    def without(self, victims: Iterable[Occupant]) -> dict[str, IdleNode]:
         """Return the nodes that would have idle devices if these pods were gone."""
         found = dict(self._state.nodes)
         for one in victims:
@@ -136,12 +175,12 @@ class IdleRoom:
             devices, cpu, memory, _ = found.get(one.node) or (0, free.get("cpu", 0), free.get("memory", 0), 0)
             devices = None if devices is None else devices + freed_devices(one)
             found[one.node] = IdleNode(devices, cpu + gain.get("cpu", 0), memory + gain.get("memory", 0), 0)
-        return list(found.values())
+        return found
 
     def _may_fit(self, sizes: PodSizes, *, only_news: bool) -> bool:
-        nodes = self._state.nodes
-        if only_news and not has_room(sizes._replace(pods=1), map(nodes.__getitem__, self._state.fresh)):
-            return has_room(sizes, (one for one in nodes.values() if one.is_open))
+        nodes, state = self._nodes_for(sizes.wanted), self._state
+        if only_news and not has_room(sizes._replace(pods=1), filter(None, map(nodes.get, state.fresh))):
+            return has_room(sizes, (idle for name, idle in nodes.items() if state.nodes[name].is_open))
         return has_room(sizes, nodes.values())
 
     def _read(self, name: str) -> IdleNode | None:
@@ -157,7 +196,7 @@ class IdleRoom:
 
 def has_room(sizes: PodSizes, nodes: Iterable[IdleNode]) -> bool:
     """Whether so many such pods fit into what these nodes have."""
-    lacking, devices, cpu, memory = sizes
+    lacking, devices, cpu, memory, _ = sizes
     for one in nodes:
         if one.cpu >= cpu or not cpu:
             pods = lacking if one.devices is None else one.devices // devices

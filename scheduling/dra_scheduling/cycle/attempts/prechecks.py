@@ -29,11 +29,14 @@ from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking.node_ranking import Refused as RefusedNode
+from dra_scheduling.gangs.node_counts import Wanted
 from dra_scheduling.gangs.node_room import NodeRoom
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
+from dra_scheduling.victims.actions import may_join_moves
 from dra_scheduling.victims.occupants import VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor, with_present_quota
+from dra_scheduling.victims.search.part_room import devices_without
 from dra_scheduling.volumes.pod_volumes import volume_places
 
 NO_MORE = QueueSums()
@@ -67,7 +70,10 @@ class Prechecks:
 
     def __init__(self, cluster: Cluster, preemption: Preemption, idle: IdleRoom | None = None) -> None:
         self._cluster, self._preemption, self._idle = cluster, preemption, idle or IdleRoom(cluster, IdleRoomState())
-        self._freeable: dict[frozenset[VictimAttributes], list[IdleNode]] = {}
+        self._freeable: dict[frozenset[VictimAttributes], dict[str, IdleNode]] = {}
+        self._freeable_for: dict[Hashable, list[IdleNode]] = {}
+        """The same with the partitions and shares counted, for each sort of request."""
+        self._movers: dict[Hashable, bool] = {}
         self._searchers: dict[Hashable, WaitingSet] = {}
         """The set that searches for all of its line that ask for as many of the same devices."""
         self._smallest: dict[str, dict[Hashable, WaitingSet]] = {}
@@ -95,6 +101,8 @@ class Prechecks:
         self._room.clear()
         self._rights.clear()
         self._freeable.clear()
+        self._freeable_for.clear()
+        self._movers.clear()
         self._searchers.clear()
         self._smallest.clear()
 
@@ -156,16 +164,44 @@ class Prechecks:
         is_smallest = is_smallest and not self._is_unfinished(self._searchers.get((group, False)))
         if (group, False) in self._searchers and not is_smallest:
             return equal in {self._searchers[group, False], self._searchers.get((group, True))}
-        rights = list(self._preemption.usable_rights(self._present(ask, is_within=is_within), ask.least))
+        preemptor = self._present(ask, is_within=is_within)
+        rights = list(self._preemption.usable_rights(preemptor, ask.least))
         if not rights:
             return False
         kinds = frozenset(kind for one in rights if not one.has_moves for kind in one.tiers)
         if kinds not in self._freeable:
             self._freeable[kinds] = self._idle.without(self._preemption.occupants.having(kinds))
-        needs_moves = not all(has_room(one, self._freeable[kinds]) for one in ask.sizes)
-        if needs_moves and not self._may_move(ask, self._freeable[kinds]):
+        needs_moves = not all(has_room(one, self._without(kinds, one.wanted)) for one in ask.sizes)
+        if needs_moves and not self._may_move(ask, self._freeable[kinds].values()):
+            return False
+        if (
+            needs_moves
+            and not any(one.has_moves for one in rights)
+            and not self._may_join_moves((group, kinds), preemptor)
+        ):
             return False
         return self._searchers.setdefault((group, needs_moves), equal) is equal or (is_smallest and not needs_moves)
+
+    def _without(self, kinds: frozenset[VictimAttributes], wanted: Wanted) -> list[IdleNode]:
+        """Return the room for pods that want these devices, once all pods with these attributes are gone."""
+        occupants = self._preemption.occupants
+
+        def counted(node: str, idle: IdleNode) -> IdleNode:
+            most = devices_without(
+                occupants, node, wanted, [pod for pod in occupants.on[node] if pod.attributes in kinds]
+            )
+            return idle._replace(devices=int(most)) if most < inf else idle
+
+        if (found := self._freeable_for.get((kinds, wanted))) is None:
+            nodes = self._freeable[kinds].items()
+            found = [counted(node, idle) if idle.devices is None else idle for node, idle in nodes]
+            self._freeable_for[kinds, wanted] = found
+        return found
+
+    def _may_join_moves(self, group: Hashable, preemptor: Preemptor) -> bool:
+        if group not in self._movers:
+            self._movers[group] = may_join_moves(self._preemption.occupants, preemptor, self._preemption.settings)
+        return self._movers[group]
 
     def _is_unfinished(self, equal: WaitingSet | None) -> bool:
         return equal is not None and any(self._preemption.backoffs.is_unfinished(one.uid) for one in equal.first)
@@ -179,7 +215,7 @@ class Prechecks:
         if terms not in self._smallest:
             line = self._lines.get(terms)
             asks = [(ask, one) for one in (line.sets if line else ()) if (ask := self._ask(one))]
-            asks.sort(key=lambda pair: (pair[0].sizes, pair[1].order.peek()), reverse=True)
+            asks.sort(key=lambda pair: ([size[:4] for size in pair[0].sizes], pair[1].order.peek()), reverse=True)
             self._smallest[terms] = {ask.hardware: one for ask, one in asks}
         return self._smallest[terms]
 

@@ -54,8 +54,7 @@ class DemandRooms:
         self._nodes = occupants.cluster.nodes
         self._counter = NodeCounter(occupants.cluster, demand.classes, demand.shared)
         self._known: dict[str, _Room] = occupants.table((demand.classes, demand.shared))
-        self._cluster, self._on = occupants.cluster, occupants.on
-        self._gaps: dict[str, DeviceGaps | None] = occupants.table((DeviceGaps, demand.classes, demand.shared))
+        self._occupants, self._on = occupants, occupants.on
 
     def helpful(self, nodes: Iterable[str]) -> dict[str, NodeCounts]:
         """Return the counts of those nodes on which evictions could help."""
@@ -67,14 +66,13 @@ class DemandRooms:
 
     def gaps(self, rooms: Mapping[str, NodeCounts]) -> dict[str, DeviceGaps]:
         """Return the gaps of those nodes whose devices cannot be counted."""
-        found = {}
-        for node, counts in rooms.items():
-            if DEVICES not in counts.need and counts.least.devices:
-                if node not in self._gaps:
-                    self._gaps[node] = DeviceGaps.on(self._cluster, node, counts.least)
-                if (gaps := self._gaps[node]) is not None:
-                    found[node] = gaps
-        return found
+        return {
+            node: gaps
+            for node, counts in rooms.items()
+            if DEVICES not in counts.need
+            and counts.least.devices
+            and (gaps := DeviceGaps.kept(self._occupants, node, counts.least.wanted))
+        }
 
     def has_spare(self, first: Collection[str] = ()) -> bool:
         """Whether all nodes together would meet the demand with what is free, or being freed by leaving pods.

@@ -162,7 +162,7 @@ class Candidates:
         self._rooms = [DemandRooms(occupants, demand) for demand in preemptor.demands]
         self._anywhere = [one for one in self._users_for_any_node() if one.attributes in self._tiers]
         self._on_shared_pools = self._users_of_shared_pools()
-        remote = [*self._anywhere, *self._on_shared_pools]
+        remote = self._all_remote = [*self._anywhere, *self._on_shared_pools]
         self._costs = LeastCosts(occupants, rights.tiers)
         self._first_remote = [self._costs.of_any(remote)] if remote else []
         self._is_lazy = not remote and not rights.has_moves
@@ -259,7 +259,7 @@ class Candidates:
         self.steps += len(heap) if self._first_remote else 0
         while heap:
             cost, node = heapq.heappop(heap)
-            if refusal := self._rights.rules_out((node,), cost):
+            if refusal := self._rights.rules_out((node,), cost, self._all_remote):
                 self.refused.append(((node,), refusal))
                 continue
             if node not in counted or counted[node][1] != occupants.now:
@@ -333,7 +333,7 @@ class Candidates:
 
     def _of_domain(self, nodes: Domain) -> tuple[Cost | Refusal, bool]:
         """Return a bound or a refusal, and whether counting again would be of no use for the order."""
-        if refusal := self._rights.rules_out(nodes, Cost()):
+        if refusal := self._rights.rules_out(nodes, Cost(), self._all_remote):
             return refusal, True
         self.steps += COUNT_STEPS * len(nodes)
         if self._is_only_and_large(nodes) and (rough := self._uncounted(nodes)) is not None:
@@ -341,7 +341,7 @@ class Candidates:
         least, time, *_ = self._counted(nodes, is_exact=not self._is_lazy)
         if isinstance(least, Refusal):
             return least, True
-        return self._rights.rules_out(nodes, least) or least, time == self._occupants.now
+        return self._rights.rules_out(nodes, least, self._all_remote) or least, time == self._occupants.now
 
     def _is_only_and_large(self, nodes: Domain) -> bool:
         return len(self._preemptor.domains or ()) == 1 and self.is_large(nodes)

@@ -7,15 +7,18 @@ from collections.abc import Hashable, Iterator, Mapping
 from math import inf
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import grouped, grouped_by, plus, summed
+from dra_scheduling.basics.mappings import grouped, grouped_by, keep_bounded, plus, summed
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.device_criteria import DeviceCriteria
-from dra_scheduling.gangs.node_counts import LeastNeed
-from dra_scheduling.victims.occupants import Occupant
+from dra_scheduling.devices.ledger import Ledger
+from dra_scheduling.gangs.node_counts import Wanted
+from dra_scheduling.victims.occupants import Occupant, Occupants
 
+KEPT_WANTED = 32
+"""A node keeps its answers for so many sorts of requests."""
 Amounts = Mapping[str, int]
 """By device, by a device's capacity, or by counter; each name begins with its pool."""
 
@@ -63,19 +66,26 @@ class DeviceGaps:
         self._gains: dict[Occupant, Amounts] = {}
 
     @classmethod
-    def on(cls, cluster: Cluster, node: str, need: LeastNeed) -> DeviceGaps | None:
+    def on(cls, cluster: Cluster, node: str, wanted: Wanted, ledger: Ledger | None = None) -> DeviceGaps | None:
         """Return the gaps; None if pods of other nodes may use such devices."""
         gaps: list[Gap] = []
-        all_criteria = dict.fromkeys(ask.alternative.criteria for one in need.requests for ask in one)
         for pool in cluster.pools.on_node(cluster.nodes[node].place):
             seen = 0
-            for criteria in all_criteria if pool.pool.problem is None else ():
+            for criteria in wanted if pool.pool.problem is None else ():
                 if devices := pool.verdict(criteria).usable & ~seen:
                     if cluster.pools.is_shared(pool.key):
                         return None
-                    gaps += _gaps(cluster, pool, criteria, devices)
+                    gaps += _gaps(cluster.ledger if ledger is None else ledger, pool, criteria, devices)
                     seen |= devices & ~pool.shareable
         return cls(cluster, gaps)
+
+    @classmethod
+    def kept(cls, occupants: Occupants, node: str, wanted: Wanted) -> DeviceGaps | None:
+        """Return the gaps that all pods share which want these devices, until the node changes."""
+        known: dict[Wanted, DeviceGaps | None] = occupants.table(cls).setdefault(node, {})
+        if wanted not in known:
+            keep_bounded(known, wanted, cls.on(occupants.cluster, node, wanted), KEPT_WANTED)
+        return known[wanted]
 
     def served(self, freed: Amounts) -> float:
         """Return how many devices can be had at most. Those that overlap are each counted."""
@@ -128,8 +138,8 @@ class DeviceGaps:
                 yield f"{result.device_id.pool_key} {result.device} {capacity}", max(consumed.nano, 0)
 
 
-def _gaps(cluster: Cluster, pool: PoolOnNode, criteria: DeviceCriteria, devices: int) -> Iterator[Gap]:
-    free, taken, title = pool.free_devices(cluster.ledger), cluster.ledger.taken(pool.key), str(pool.key)
+def _gaps(ledger: Ledger, pool: PoolOnNode, criteria: DeviceCriteria, devices: int) -> Iterator[Gap]:
+    free, taken, title = pool.free_devices(ledger), ledger.taken(pool.key), str(pool.key)
     left, portions = dict(zip(pool.profile.keys, free.left, strict=True)), pool.portions(criteria)
     for number in members(devices):
         name, is_shareable = pool.device(number).name, pool.shareable >> number & 1

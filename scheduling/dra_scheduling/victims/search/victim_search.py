@@ -298,6 +298,7 @@ class VictimSearch:
         self._trials.check()
         units = self._allowed(units)
         self._count_reading(nodes, len(units))
+        units = self._protections.without(units, self._rights.hopeless(units))
         search = DomainSearch(self._preemptor, self._trials, frozenset(nodes), bounds, self._now)
         if self._rule.is_last_resort:
             violating = self._budgets.violations(occupants_of(units))

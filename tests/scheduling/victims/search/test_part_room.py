@@ -1,0 +1,226 @@
+"""The proofs that spare searches among partitions, shares and models. They refuse only what a search would."""
+
+from math import inf
+from random import Random
+
+import pytest
+
+from dra_builders import nvidia
+from dra_builders.gpu_worlds import GPU_CLASS, NOW
+from dra_builders.shorthand import merged
+from dra_cases.call_counts import calls_to
+from dra_cases.gpu_clusters import objects
+from dra_loop.loop import Loop
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.cycle.attempts.idle_room import IdleRoom, sizes_of
+from dra_scheduling.cycle.pending.queue_state import IdleRoomState
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.actions import find_victims, may_join_moves
+from dra_scheduling.victims.combined_rights import CombinedRights
+from dra_scheduling.victims.consolidation import SpareDevices
+from dra_scheduling.victims.occupants import Occupants
+from dra_scheduling.victims.preemptor import waiting_preemptor
+from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
+from dra_scheduling.victims.search.trials import Trials
+from dra_scheduling.victims.settings import DEFAULT_EVICTION
+from dra_scheduling.wire import read
+
+CARD = {"name": "r", "class": GPU_CLASS}
+MOVABLE = {"moves": True, "started": 60}
+
+
+@pytest.fixture(autouse=True)
+def two_cards(monkeypatch):
+    monkeypatch.setattr(nvidia, "CARDS", 2)
+
+
+def slices_of(node):
+    """The first word of a node's name says what it publishes."""
+    if not node.startswith("plain"):
+        return nvidia.partitioned(node) if node.startswith("mig") else nvidia.shared(node)
+    (made,) = nvidia.shared(node)
+    whole = {"allowMultipleAllocations": False, "capacity": {"memory": {"value": nvidia.SHARED_MEMORY}}}
+    return [merged(made, {"spec": {"devices": [card | whole for card in made["spec"]["devices"]]}})]
+
+
+def request_of(size):
+    """A size is None for a card, GiB for a share, or a profile."""
+    return CARD if size is None else nvidia.share(f"{size}Gi") if isinstance(size, int) else nvidia.partition(size)
+
+
+def running(node, card, size=None, start=0, **terms):
+    device = nvidia.PROFILES[size].device_name(card, start) if isinstance(size, str) else f"gpu-{card}"
+    held = f"{nvidia.DRIVER}/{node}/{device}"
+    if node.startswith("shared"):
+        held = {"device": held, "takes": request_of(size)["takes"] if size else {"memory": nvidia.SHARED_MEMORY}}
+    return {"runs": node, "wants": {"requests": [request_of(size)], "has": [held]}, "queue": "b", **MOVABLE, **terms}
+
+
+def waiting(size=None, cards=1, **terms):
+    return {"wants": {"requests": [request_of(size) | {"count": cards}]}, "queue": "a", **terms}
+
+
+def world_of(nodes, pods, quotas, **more):
+    pods = {name: merged(pod, {"wants": {"users": [name]}} if "runs" in pod else {}) for name, pod in pods.items()}
+    published = [*nvidia.device_classes(), *(made for node in nodes for made in slices_of(node))]
+    labelled = {node: {"cpu": 64, "labels": {"model": "xy"[number % 2]}} for number, node in enumerate(nodes)}
+    own = objects({"nodes": labelled, "pods": pods, "quotas": quotas, **more})
+    return Loop([*map(read, published), *own], DEFAULT_SETTINGS, NOW)
+
+
+def job_of(world, name="w"):
+    occupants = Occupants(world.cluster)
+    occupants.refresh(world.now)
+    pods = [pod for pod in world.objects if isinstance(pod, Pod) and pod.metadata.name.partition("-")[0] == name]
+    return occupants, waiting_preemptor(world.cluster, pods)
+
+
+def victims_in(world, name="w"):
+    found = find_victims(*job_of(world, name), DEFAULT_EVICTION, world.now).victims
+    return found and sorted(victim.pod.metadata.name for victim in found.pods)
+
+
+def drop_proofs(monkeypatch):
+    monkeypatch.setattr(SpareDevices, "is_enough", lambda *_: True)
+    monkeypatch.setattr(SpareDevices, "may_take", lambda *_: True)
+    monkeypatch.setattr(SpareDevices, "after_moves", lambda *_: inf)
+    monkeypatch.setattr(CombinedRights, "exceeds_share_anywhere", lambda *_: False)
+    for rights in (CombinedRights, ReclaimAndMove):
+        monkeypatch.setattr(rights, "hopeless", lambda *_: {})
+
+
+def assert_proofs_spare_all_trials(world, monkeypatch):
+    found = []
+    (with_proofs,) = calls_to(lambda: found.append(victims_in(world)), Trials.place)
+    drop_proofs(monkeypatch)
+    (without,) = calls_to(lambda: found.append(victims_in(world)), Trials.place)
+    assert found == [None, None]
+    assert with_proofs == 0 < without
+
+
+def fits(world, name):
+    cluster = world.cluster
+    with cluster.statement() as statement:
+        return Trials(cluster, statement, job_of(world, name)[1].pods, SearchBudget()).place(cluster.nodes)
+
+
+def full(node, **terms):
+    if node.startswith("plain"):
+        return {f"{node}-{card}": running(node, card, **terms) for card in range(2)}
+    parts = ((0, "4g.40gb"), (4, "2g.20gb")) if node.startswith("mig") else ((0, 40), (1, 36))
+    return {f"{node}-{card}-{at}": running(node, card, size, at, **terms) for card in range(2) for at, size in parts}
+
+
+def with_models(**quotas):
+    models = [{"name": name, "nodeSelector": {"model": name}, "quota": quota} for name, quota in quotas.items()]
+    return {"quota": sum(quotas.values()), "spec": {"deviceResources": models}}
+
+
+@pytest.mark.parametrize("node", ["mig", "shared"])
+def test_the_rests_of_full_cards_make_no_pod_movable(node, monkeypatch):
+    pods = full(node) | {"p0": running("plain0", 0), "p1": running("plain1", 0)}
+    pods |= {f"fixed{number}": running(f"plain{number}", 1, priority=90) for number in range(2)}
+
+    assert_proofs_spare_all_trials(
+        world_of([node, "plain0", "plain1"], pods | {"w": waiting()}, {"a": 0, "b": 6}), monkeypatch
+    )
+
+
+def test_a_share_leaves_a_whole_card_for_the_rest_of_a_shared_one():
+    pods = {"small": running("plain", 0, 8), "fixed": running("plain", 1, priority=90), "w": waiting()}
+    pods |= {f"s{card}": running("shared", card, 70, priority=90) for card in range(2)}
+
+    assert victims_in(world_of(["plain", "shared"], pods, {"a": 1, "b": 4})) == ["small"]
+
+
+def test_a_partition_moves_on_its_card_with_the_engine_that_only_it_has():
+    pods = {"media": running("mig", 0, "1g.10gb+me"), "fixed": running("mig", 1, priority=90), "w": waiting("4g.40gb")}
+
+    assert victims_in(world_of(["mig"], pods, {"a": 1, "b": 2})) == ["media"]
+
+
+def test_own_partitions_on_other_nodes_do_not_make_a_borrower_try_moves_or_reclaims(monkeypatch):
+    pods = full("mig", queue="a", priority=60) | full("plain0") | full("plain1")
+    pods |= {name: pods[name] | {"priority": 10} for name in ("mig-0-0", "mig-1-0")}
+    pods |= {"w": waiting(priority=50), "short": waiting(cards=2, queue="c")}
+    world = world_of(["mig", "plain0", "plain1"], pods, {"a": 2, "b": 2, "c": 2})
+
+    assert_proofs_spare_all_trials(world, monkeypatch)
+
+
+def test_a_borrower_whose_own_victims_are_too_small_for_its_share_has_no_search_for_moves():
+    pods = full("mig", queue="a", priority=60) | full("plain0") | full("plain1")
+    pods |= {"mig-0-0": pods["mig-0-0"] | {"priority": 10}, "w": waiting(priority=50), "short": waiting(queue="c")}
+    world = world_of(["mig", "plain0", "plain1"], pods, {"a": 2, "b": 3, "c": 1})
+
+    assert not may_join_moves(*job_of(world), DEFAULT_EVICTION)
+
+
+def test_no_move_is_tried_while_the_fair_share_of_a_model_protects_the_only_borrower(monkeypatch):
+    both = {"requests": [CARD | {"count": 2}], "has": [f"{nvidia.DRIVER}/plain2/gpu-{card}" for card in range(2)]}
+    pods = full("plain0") | full("plain1") | {"pair": running("plain2", 0, queue="c") | {"wants": both}, "w": waiting()}
+    quotas = {"a": with_models(x=0, z=2), "b": with_models(x=2, y=2), "c": with_models(x=1) | {"weight": 0}}
+
+    assert_proofs_spare_all_trials(world_of(["plain0", "plain1", "plain2"], pods, quotas), monkeypatch)
+
+
+def may_fit(world, name):
+    idle = IdleRoom(world.cluster, IdleRoomState())
+    idle.look()
+    return idle.may_fit(sizes_of(world.cluster, job_of(world, name)[1].demands), only_news=False)
+
+
+@pytest.mark.parametrize(("node", "small", "large"), [("mig", "3g.40gb", "4g.40gb"), ("shared", 32, 48)])
+def test_the_rest_of_a_card_is_idle_room_only_for_what_fits_into_it_and_only_once_it_is_free(node, small, large):
+    jobs = {"small": waiting(small), "large": waiting(large), "whole": waiting()}
+    world = world_of([node], full(node) | jobs, {"a": 0, "b": 2})
+    idle, sizes = IdleRoom(world.cluster, IdleRoomState()), {}
+
+    def fitting():
+        idle.look()
+        sizes.update({name: sizes_of(world.cluster, job_of(world, name)[1].demands) for name in jobs})
+        return [name for name in jobs if idle.may_fit(sizes[name], only_news=True)]
+
+    assert fitting() == []
+    world.api.delete(world.find(Pod, f"{node}-0-{4 if node == 'mig' else 1}"))
+    assert fitting() == ["small"]
+
+
+def random_world(seed):
+    """Return a nearly full cluster of all sorts of nodes, in which the jobs j0 to j3 wait."""
+    dice, pods = Random(seed), {}
+    nodes = [f"{sort}{number}" for number, sort in enumerate(dice.choices(("plain", "mig", "shared"), k=4))]
+    profiles = [name for layout in nvidia.LAYOUTS for name in layout.values()]
+    for node, card in ((node, card) for node in nodes for card in range(2)):
+        parts = {0: dice.choice((None, None, 16))}
+        if dice.random() < 0.8 and not node.startswith("plain"):
+            shares = dict(enumerate(dice.choice(((40, 24, 8), (24, 24, 24), (40, 36), (16, 60)))))
+            parts = dice.choice(nvidia.LAYOUTS) if node.startswith("mig") else shares
+        for start, size in parts.items() if parts != {0: 16} or not node.startswith("mig") else ():
+            terms = {"queue": dice.choice("aabbc"), "priority": dice.choice((10, 50, 50, 60))}
+            pods |= (
+                {f"{node}-{card}-{start}": running(node, card, size, start, **terms)} if dice.random() < 0.88 else {}
+            )
+    for number in range(4):
+        size = dice.choice((None, None, dice.choice(profiles), dice.choice((8, 24, 40))))
+        terms = {"queue": dice.choice("abc"), "priority": 50} | ({"group": "g", "count": 2} if not number else {})
+        pods[f"j{number}"] = waiting(size, dice.choice((1, 1, 2)), **terms)
+    quotas = {queue: {"quota": dice.randrange(4), "weight": dice.choice((1, 1, 3))} for queue in "abc"}
+    if seed % 3 == 0:
+        quotas = {queue: with_models(**{model: dice.randrange(3) for model in "xyz"}) for queue in "abc"}
+    return world_of(nodes, pods, quotas, groups={"g": {"min": 2, "queue": pods["j0"]["queue"]}})
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_the_proofs_refuse_no_job_that_has_room_or_victims_without_them(seed, monkeypatch):
+    world, refused = random_world(seed), []
+    for name in ("j0", "j1", "j2", "j3"):
+        if fits(world, name):
+            assert may_fit(world, name)
+        elif victims_in(world, name) is None:
+            refused.append(name)
+
+    drop_proofs(monkeypatch)
+
+    assert {name: victims_in(world, name) for name in refused} == dict.fromkeys(refused)
