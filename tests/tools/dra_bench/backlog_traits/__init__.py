@@ -1,1 +1,0 @@
-"""What a cluster with a backlog may have beside whole GPUs. Traits can be combined."""
