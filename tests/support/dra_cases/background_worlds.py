@@ -1,5 +1,6 @@
 """A scheduler whose long searches end when the test says so."""
 
+import pickle
 from collections.abc import Callable
 from itertools import chain, repeat
 
@@ -28,8 +29,9 @@ class BackgroundWorld(VictimWorld):
         self.run()
 
     def finish(self, *, is_lost: bool = False) -> list:
-        """Deliver the finding as a recording would have it."""
+        """Deliver the finding as a recording would have it, after its way from the copy."""
         number, search = self.searches.started.pop()
+        search = pickle.loads(pickle.dumps(search))  # noqa: S301  written just now
         event = SearchEnded(number, None if is_lost else search)
         self.scheduler.observe(read_line(event_line(event, self.now)).content, self.now)
         return self.run()

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.digests import digest_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.background.result_checks import pods_basis
+from dra_scheduling.cycle.background.result_checks import asked_by, pods_basis
 from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.nominations import with_decided
@@ -78,4 +78,5 @@ def _host_of(nomination: Nomination) -> Host:
 
 def _is_unchanged(planned: Pod, present: Mapping[str, Pod]) -> bool:
     pod = present.get(planned.metadata.uid)
-    return pod is not None and pods_basis((pod,)) == pods_basis((planned,))
+    # Digests would differ: they leave out a default only if it is the very object, which a pickled pod's is not.
+    return pod is not None and asked_by(pod) == asked_by(planned)

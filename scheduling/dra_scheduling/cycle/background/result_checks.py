@@ -38,11 +38,14 @@ SettledNodes = Callable[[Preemptor, Sequence[Occupant]], Mapping[str, Sequence[A
 """Returns, by node, the assignments that are known to be valid once these victims are gone."""
 
 
+def asked_by(pod: Pod) -> tuple[object, ...]:
+    """Return what a search reads of a pod."""
+    return pod.spec, pod.metadata.labels, pod.status.resource_claim_statuses
+
+
 def pods_basis(pods: Iterable[Pod]) -> str:
     """Return a digest of who the pods are and what they ask for."""
-    return digest_of(
-        {pod.metadata.uid: (pod.spec, pod.metadata.labels, pod.status.resource_claim_statuses) for pod in pods}
-    )
+    return digest_of({pod.metadata.uid: asked_by(pod) for pod in pods})
 
 
 def job_basis(cluster: Cluster, pods: Sequence[Pod], hints: HintsOf, places: Iterable[FoundPlace]) -> str:
