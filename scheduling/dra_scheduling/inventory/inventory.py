@@ -384,7 +384,7 @@ class Inventory:
         for daemon in self._daemons.by_key.values():
             entries = daemon.spec.template.spec.resource_claims if daemon.key.namespace == template.namespace else ()
             if any(entry.resource_claim_template_name == template.name for entry in entries):
-                return ClusterEvent.SUPPLY
+                return self._forget_answers()
         return ClusterEvent.NOTHING
 
     def _may_grow(self, pool: NodePool) -> bool:

@@ -145,6 +145,10 @@ def adding(more: Json) -> Callable[[World], None]:
     return lambda world: world.add(more)
 
 
+def daemon_with(gpus: int) -> Json:
+    return {"daemons": {"agent": {"wants": [{"name": "r", "count": gpus}]}}}
+
+
 RETURNS: dict[str, tuple[Json, Callable[[World], object]]] = {
     "the limit is raised": (AT_LIMIT, adding({"pools": {"ours": {"limits": {"nodes": 2}}}})),
     "a node is gone": (AT_LIMIT, lambda world: world.drop(NodeClaim, "old")),
@@ -153,6 +157,10 @@ RETURNS: dict[str, tuple[Json, Callable[[World], object]]] = {
     "the taint is removed": (TAINTED, adding({"pools": {"ours": {}}})),
     "a pool is added": (KARPENTERS | {"types": {"gpus": GPUS}}, adding({"pools": {"ours": {}}})),
     "the first pool is added": ({"pools": {}, "types": {"gpus": GPUS}}, adding({"pools": {"ours": {}}})),
+    "the claim template of a DaemonSet asks for less": (
+        {"pools": {"ours": {}}, "types": {"gpus": GPUS}} | daemon_with(8),
+        adding(daemon_with(1)),
+    ),
     "a NodeClaim with room is made": (
         SOLD_OUT,
         adding({"nodeclaims": {"new": {"pool": "ours", "is": {"type": "gpus"}}}}),
