@@ -70,7 +70,7 @@ class UnservedJobs:
         if any(map(self._is_in_plans, pods)) or not all(self.supply.refusals(pod, now) for pod in pods):
             return False
         is_told = any(self._refusals.get(pod.metadata.uid) for pod in pods)
-        return is_told or not (self._may_await_room(outcome.pod) and is_for_nodes(self._cluster, outcome))
+        return is_told or not (any(map(self._may_await_room, pods)) and is_for_nodes(self._cluster, outcome))
 
     def _may_await_room(self, pod: Pod) -> bool:
         """Whether a first plan may find room that is about to be free, so that neither victims nor Karpenter act.

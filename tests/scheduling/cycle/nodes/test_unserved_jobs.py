@@ -308,12 +308,27 @@ def test_karpenter_sees_every_pod_of_a_set_at_once() -> None:
     assert reasons_for_karpenter(world) == [UNSCHEDULABLE] * len(WAITING)
 
 
-def test_karpenter_is_not_shown_a_new_pod_that_gets_the_room_of_a_terminating_one() -> None:
+def beside_karpenter_with_terminating_pods() -> World:
     world = World(KARPENTERS)
     for name in ("r-0", "r-1"):
         old = world.find(Pod, name)
         world.put(replace(old, metadata=replace(old.metadata, deletion_timestamp=time_of(world.now + 30))))
+    return world
+
+
+def test_karpenter_is_not_shown_a_new_pod_that_gets_the_room_of_a_terminating_one() -> None:
+    world = beside_karpenter_with_terminating_pods()
 
     world.submit(["w"], gpus=0, cpu=8).at_rest()
 
     assert reasons_for_karpenter(world) == [WAITING_FOR_NODE]
+
+
+@pytest.mark.parametrize(("worker", "launcher"), ["ab", "ba"], ids=["worker first", "launcher first"])
+def test_karpenter_is_not_shown_a_gang_of_unlike_pods_that_gets_such_room(worker: str, launcher: str) -> None:
+    world = beside_karpenter_with_terminating_pods()
+    members = {worker: {"gpus": 1, "group": "g"}, launcher: {"cpu": 4, "group": "g"}}
+
+    world.add({"groups": {"g": {"min": 2}}, "pods": members})
+
+    assert reasons_for_karpenter(world.at_rest()) == [WAITING_FOR_NODE] * 2
