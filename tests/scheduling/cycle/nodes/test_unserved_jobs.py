@@ -13,6 +13,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.nodes.provisioner import REPLAN_SECONDS
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod
@@ -189,6 +190,17 @@ def test_all_jobs_of_a_set_are_in_the_next_plan_when_a_back_off_is_over() -> Non
     world.run(PLANS.idle_seconds)
 
     assert (sorted(world.with_node), world.plans) == (WAITING, 1)
+
+
+def test_the_end_of_a_back_off_is_not_lost_if_its_type_is_seen_again_before_the_next_turn() -> None:
+    world = World({"pools": {}})
+    backed_off(world)
+    old = world.submit().at_rest().find(InstanceType, "gpus")
+
+    world.now += BACK_OFF_SECONDS
+    world.put(replace(old, metadata=replace(old.metadata, annotations={"a": "b"})))
+
+    assert sorted(world.at_rest().with_node) == WAITING
 
 
 def test_all_gangs_of_a_set_are_in_the_next_plan() -> None:
