@@ -97,14 +97,11 @@ class BackoffIndex:
         """The failed NodeClaims by instance type; not needed by a what-if whose pods all fit on existing nodes."""
         found: dict[tuple[Failure, str], list[NodeClaim]] = {}
         for claim in self._cluster.inventory.claims.values():
-            deleted = seconds_of(claim.metadata.deletion_timestamp)
-            if deleted and deleted + FIRST_PAUSE <= self._now:
-                # It was counted before it was deleted, and a machine may take for ever to go.
+            if any(end <= self._now for end in backoff_ends(claim)):
                 continue
-            for failure in REASONS:
-                if is_own(claim) and has_failed(claim, failure):
-                    kind = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, "")
-                    found.setdefault((failure, kind), []).append(claim)
+            for failure in _failures_of(claim):
+                kind = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, "")
+                found.setdefault((failure, kind), []).append(claim)
         return found
 
     def of(self, table: MachineTable, failures: tuple[Failure, ...] = tuple(REASONS)) -> TypeBackoffs:
@@ -140,6 +137,20 @@ class BackoffIndex:
             change = failed(value, claim, failure, time_of(self._now))
             if change is not None and value.belongs_to(claim.spec.node_class_ref.name):
                 yield "", change.offerings, change.message
+
+
+def backoff_ends(value: InstanceType | NodeClaim | None) -> tuple[float, ...]:
+    """Return when the back-offs end that the object is the reason for, if it stays as it is."""
+    if isinstance(value, InstanceType):
+        return tuple(map(seconds_of, value.status.backoff_ends()))
+    if value is None or not value.metadata.is_deleting or not _failures_of(value):
+        return ()
+    # It was counted before it was deleted, and a machine may take for ever to go.
+    return (seconds_of(value.metadata.deletion_timestamp) + FIRST_PAUSE,)
+
+
+def _failures_of(claim: NodeClaim) -> list[Failure]:
+    return [failure for failure in REASONS if has_failed(claim, failure)] if is_own(claim) else []
 
 
 def _short_of_all(offerings: tuple[FailedOffering, ...], value: InstanceType) -> tuple[FailedOffering, ...]:

@@ -13,10 +13,12 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.nodes.provisioner import REPLAN_SECONDS
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod
+from dra_scheduling.nodeclaims.launch_failures import FIRST_PAUSE
 from dra_scheduling.provisioning import plan
 from dra_scheduling.provisioning.who_provisions import WAITING_FOR_NODE, reason_beside_karpenter
 
@@ -199,6 +201,17 @@ def test_the_end_of_a_back_off_is_not_lost_if_its_type_is_seen_again_before_the_
 
     world.now += BACK_OFF_SECONDS
     world.put(replace(old, metadata=replace(old.metadata, annotations={"a": "b"})))
+
+    assert sorted(world.at_rest().with_node) == WAITING
+
+
+def test_a_failed_nodeclaim_that_is_slow_to_go_keeps_jobs_waiting_for_one_back_off() -> None:
+    world = World({"pools": {"ours": {}}, "types": {"gpus": GPUS | {"zones": ["z1"]}}})
+    offering = {"type": "gpus", "zone": "z1", CAPACITY_TYPE_LABEL: "on-demand"}
+    said = {"pool": "ours", "is": offering, "conditions": {"Launched": False}}
+    (claim,), now = objects({"pools": {}, "nodeclaims": {"failed": said}}), time_of(world.now)
+    world.put(replace(claim, metadata=replace(claim.metadata, creation_timestamp=now, deletion_timestamp=now)))
+    assert world.submit().run(FIRST_PAUSE).with_node == []
 
     assert sorted(world.at_rest().with_node) == WAITING
 
