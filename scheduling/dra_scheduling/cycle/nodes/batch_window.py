@@ -35,6 +35,8 @@ class PlanSettings(Value, frozen=True, kw_only=True):
     is_trial: bool = False
     gate_seconds: float = DEFAULT_SCHEDULING.gate_timeout_seconds
     minds_karpenter: bool = False
+    skips_unserved: bool = True
+    """Whether a job that is proved to get no node is left out of plans. It is off only to replay earlier releases."""
 
 
 class BatchState(Value, frozen=True, kw_only=True):

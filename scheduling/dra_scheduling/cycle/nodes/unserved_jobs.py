@@ -20,7 +20,7 @@ from dra_scheduling.state.assignments import Refused
 
 
 class UnservedJobs:
-    """The answers for one loop. `is_in_plans` says whether a pod has a part in an earlier plan."""
+    """The answers for one loop. `is_in_plans` says whether a pod is planned for in any case."""
 
     def __init__(
         self,

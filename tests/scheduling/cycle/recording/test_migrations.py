@@ -9,8 +9,9 @@ from dra_cases.gpu_clusters import objects_of
 from dra_cases.restarted_worlds import MEMBER, RestartedWorld
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cluster.held_places import place_hold
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.recording.file_format import InvalidRecordingError, header_line, read_header
-from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.holds import MOVE, QUOTA
@@ -74,3 +75,12 @@ def test_the_rest_of_a_gang_that_was_being_moved_runs_on_while_its_new_places_ar
     assert world.step(290) == []
     assert [place.node for place in world.cluster.holds.of_kind(MOVE)] == ["n2"]
     assert "m0" in world.step(30)
+
+
+def test_only_a_recording_of_an_earlier_release_plans_for_jobs_that_get_no_node():
+    header = json.loads(header_line(SchedulerSettings(plan=PlanSettings()), SchedulerState()))
+    assert read_header(json.dumps(header).encode()).settings.plan == PlanSettings()
+
+    del header["settings"]["plan"]["skipsUnserved"]
+
+    assert read_header(json.dumps(header).encode()).settings.plan == PlanSettings(skips_unserved=False)
