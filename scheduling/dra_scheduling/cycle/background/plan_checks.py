@@ -17,6 +17,7 @@ from dra_scheduling.inventory.nominations import with_decided
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import Nomination, ProvisioningResult, is_in_flight
 from dra_scheduling.provisioning.gangs.waiting import gang_of
+from dra_scheduling.topology.pod_terms import terms_of
 
 Host = tuple[str, str]
 """The names of a NodeClaim and of a node, one of them empty."""
@@ -36,7 +37,9 @@ def checked_plan(cluster: Cluster, pods: Sequence[Pod], found: BackgroundResult)
     if (plan := found.plan) is None or found.basis != plan_basis(cluster, pods, plan):
         return None
     present = {pod.metadata.uid: pod for pod in pods}
-    lost = set(_lost_hosts(cluster, present, plan))
+    if lost := set(_lost_hosts(cluster, present, plan)):
+        # The pod that one of these follows may be on a lost host, and the next plan may put it into another domain.
+        lost |= {_host_of(nomination) for nomination in plan.nominations if terms_of(nomination.pod).affinity}
     if any(gang_of(cluster, nomination.pod) for nomination in plan.nominations if _host_of(nomination) in lost):
         return None
     nominations = [nomination for nomination in plan.nominations if _host_of(nomination) not in lost]

@@ -9,6 +9,7 @@ from dra_cases.call_counts import calls_to
 from dra_scheduling.cycle.background import plan_search
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.instancetypes import ZONE_LABEL
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaimStatus
 from dra_scheduling.model.pods import Pod
@@ -53,6 +54,22 @@ def test_a_pod_that_is_deleted_during_a_plan_costs_only_its_own_nodeclaim() -> N
 
     assert names(written(world, world.finish())) == ["p2", "p3", "p4", "p5"]
     assert names(written(world, next_plan(world).finish())) == ["p1"]
+
+
+def test_a_pod_that_follows_one_of_a_lost_nodeclaim_is_planned_again_with_it() -> None:
+    pods = {
+        "zonal": {"cpu": 4, "priority": 2, "selector": {"zone": "z2"}},
+        "db": {"cpu": 4, "priority": 1, "labels": {"app": "db"}},
+        "app": {"cpu": 8, "affinity": [{"by": "zone", "of": {"app": "db"}}]},
+    }
+    world = planning(pods, types={"t": {"cpu": 8, "zones": ["z1", "z2"]}})
+
+    world.drop(Pod, "zonal")
+    orders = written(world, world.finish())
+    orders += written(world, world.run(BATCH_SECONDS))
+
+    zones = [need.values for order in orders for need in order.claim.spec.requirements if need.key == ZONE_LABEL]
+    assert (names(orders), len(zones), len(set(zones))) == (["app", "db"], 2, 1)
 
 
 def test_a_gang_that_loses_a_member_during_a_plan_is_planned_again() -> None:
