@@ -11,6 +11,7 @@ from math import inf
 from typing import NamedTuple
 
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.gangs.node_counts import DEVICES, NodeCounts, pods_within
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.run_times import end_of, endless_from, run_time_of, start_of
@@ -119,7 +120,8 @@ class RoomTimes:
         self._occupants, self._cluster, self._preemptor = occupants, cluster, preemptor
         self.now, self._staying, self._since = now, staying, since
         self.opens_at = max(cluster.clock.starts, default=-inf)
-        self._counts = DemandRooms(occupants, demand).helpful(cluster.nodes)
+        self._rooms = DemandRooms(occupants, demand)
+        self._counts = self._rooms.helpful(cluster.nodes)
         self._own = {one.node for one in cluster.holds.held_for(job.key) if one.quota is None}
         members = (one.node for one in occupants.of(cluster.jobs.members(job) if job.is_gang else ()))
         driver = cluster.jobs.drivers.driver_of(preemptor.pods[0])
@@ -190,7 +192,9 @@ class RoomTimes:
         for room, nodes in counted:
             if found := self._confirmed(room) or (self._searched(nodes) if may_search else None):
                 is_same = (found.pods, found.time, _weight(found.ends)) == (room.pods, room.time, _weight(room.ends))
-                return found._replace(is_counted=is_same and self.opens_at == -inf)
+                # Which partitions or shares the job gets can change while its nodes stay the same.
+                has_parts = self._rooms.gaps({node: self._counts[node] for node in room.pods})
+                return found._replace(is_counted=is_same and self.opens_at == -inf and not has_parts)
         return None
 
     def _closed_by_then(self, room: FreeRoom) -> set[str]:
@@ -296,12 +300,21 @@ class RoomTimes:
         if (kept := table.get(node)) and self.now <= kept.until and kept.job in {job, self._job}:
             return kept.slots
         (ends, until), free, count = self._ends_until(node), dict(counts.free), self._preemptor.count
-        slots = [RoomSlot(-inf, 0, ())] * min(pods_within(counts.need, free), count)
+        gaps, freed = self._rooms.gaps({node: counts}).get(node), dict[str, int]()
+
+        def fitting() -> int:
+            pods, each = min(pods_within(counts.need, free), count), counts.least.devices
+            return int(min(gaps.served(freed), pods * each)) // each if gaps and pods else pods
+
+        slots = [RoomSlot(-inf, 0, ())] * fitting()
         for number, end in enumerate(ends, start=1):
+            if len(slots) == count:
+                break
             gain = end.occupant.gain
             for name in free:
                 free[name] += gain.get(name, 0)
-            if (more := min(pods_within(counts.need, free), count) - len(slots)) > 0:
+            freed = plus(freed, gaps.gain(end.occupant)) if gaps else freed
+            if (more := fitting() - len(slots)) > 0:
                 awaited = self._without_spare_drivers(ends[:number], counts, free, len(slots) + more)
                 slots += [RoomSlot(end.time, _weight(awaited), awaited)] * more
         table[node] = _KeptSlots(slots, until, self._job if node in self._aged else job)

@@ -22,6 +22,7 @@ from dra_scheduling.victims.consolidation import SpareDevices
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import waiting_preemptor
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
+from dra_scheduling.victims.room_times import RoomTimes
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.settings import DEFAULT_EVICTION
 from dra_scheduling.wire import read
@@ -224,3 +225,16 @@ def test_the_proofs_refuse_no_job_that_has_room_or_victims_without_them(seed, mo
     drop_proofs(monkeypatch)
 
     assert {name: victims_in(world, name) for name in refused} == dict.fromkeys(refused)
+
+
+@pytest.mark.parametrize(("node", "size"), [("mig", None), ("mig", "4g.40gb"), ("shared", None), ("shared", 60)])
+def test_counting_finds_the_card_that_is_free_first_without_a_search_of_the_cluster(node, size):
+    pods = full(node) | full("plain", spec={"activeDeadlineSeconds": 9_000})
+    for name, seconds in zip(full(node), (4_000, 5_000, 1_000, 2_000), strict=True):
+        pods[name] |= {"spec": {"activeDeadlineSeconds": seconds}}
+    world = world_of([node, "plain"], pods | {"w": waiting(size)}, {"a": 0, "b": 4})
+    times = RoomTimes(*job_of(world), world.now)
+
+    room = times.soonest(times.counted(), may_search=False)
+
+    assert room.time == world.now - MOVABLE["started"] + (1_000 if size == "4g.40gb" else 2_000)
