@@ -122,7 +122,7 @@ class PendingPod:
     @property
     def shared_claims(self) -> tuple[ObjectKey, ...]:
         """The claims without devices that other pods may name, too."""
-        return tuple(item.claim.key for item in self.resolved.unallocated if _is_shared(item.claim))
+        return shared_claims_of(self.resolved)
 
     @property
     def known_keys(self) -> tuple[ObjectKey, ...]:
@@ -162,6 +162,11 @@ class PendingPod:
         """Return the claims that get devices where the extended resources are served like this."""
         claims = self.claims(need)
         return () if claims is None else tuple(claim.key for claim in claims.claims)
+
+
+def shared_claims_of(resolved: ResolvedClaims) -> tuple[ObjectKey, ...]:
+    """Return those of a pod's claims without devices that other pods may name, too."""
+    return tuple(item.claim.key for item in resolved.unallocated if _is_shared(item.claim))
 
 
 def _is_shared(claim: ResourceClaim) -> bool:

@@ -30,7 +30,7 @@ from dra_scheduling.provisioning.hosts.refusals import NODE_POOL, RefusalSource,
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.offering_backoff import BackoffIndex
 from dra_scheduling.provisioning.pending_changes import PendingChanges
-from dra_scheduling.provisioning.pending_pod import PendingPod
+from dra_scheduling.provisioning.pending_pod import PendingPod, shared_claims_of
 from dra_scheduling.provisioning.placeholder_daemons import daemons_evicted_by
 from dra_scheduling.provisioning.reserved_capacity import ReservedCapacity
 from dra_scheduling.provisioning.result import with_unusable_pools
@@ -182,7 +182,9 @@ class ExhaustedSupply:
             return found
         requests = (item.claim.spec.devices.requests for item in resolved.unallocated)
         needs_devices = any(requests) or bool(extended_names(pod_requests(pod)))
-        return found if self._is_refused_in_flight(supply, pod, key, needs_devices=needs_devices) else ()
+        # A pod of a NodeClaim may bring the devices of a shared claim with it.
+        with_shared = key, shared_claims_of(resolved)
+        return found if self._is_refused_in_flight(supply, pod, with_shared, needs_devices=needs_devices) else ()
 
     def _ask_pools(self, supply: _Supply, pod: Pod, *, names_nodes: bool = False) -> Refusals:
         cluster, tried = self._cluster, TriedHosts()

@@ -14,6 +14,8 @@ from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.nodes.provisioner import REPLAN_SECONDS
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL
+from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
@@ -265,6 +267,22 @@ def test_a_job_of_a_set_gets_the_room_that_a_deleted_pod_had_on_a_node_in_flight
     world.api.delete(world.find(Pod, "r-1"))
 
     assert world.at_rest().with_node == WAITING[:3]
+
+
+def test_a_pod_joins_the_node_in_flight_of_its_shared_claim_although_one_with_an_equal_claim_cannot() -> None:
+    world = World({"pools": AT_LIMIT["pools"], "types": AT_LIMIT["types"]})
+    world.add({"claims": {name: [{"name": "r", "count": 8}] for name in ("ours", "theirs")}})
+    for name in ("ours", "theirs"):
+        claim, owner = world.find(ResourceClaim, name), OwnerReference(kind="Job", name=name, uid=name, controller=True)
+        world.put(replace(claim, metadata=replace(claim.metadata, owner_references=(owner,))))
+
+    for name, shared in (("first", "ours"), ("other", "theirs"), ("second", "ours")):
+        (pod,) = objects({"pools": {}, "pods": {name: {"claims": [shared]}}})
+        entry = replace(pod.spec.resource_claims[0], name="gpus")
+        world.put(replace(pod, spec=replace(pod.spec, resource_claims=(entry,))))
+        world.at_rest()
+
+    assert world.with_node == ["first", "second"]
 
 
 def test_a_gang_is_planned_for_if_one_of_its_pods_may_get_a_node() -> None:
