@@ -63,6 +63,8 @@ class _Ask(NamedTuple):
     sizes: tuple[PodSizes, ...]
     hardware: Hashable
     """Which nodes and devices it selects, how many of these it needs, and in which topology."""
+    volumes: object
+    """Where the members of a gang could have their volumes then. One that is set aside for a claim splits `kinds`."""
 
 
 class Prechecks:
@@ -246,7 +248,9 @@ class Prechecks:
 
     def _ask(self, equal: WaitingSet) -> _Ask | None:
         entries, known = equal.first, self._asks.get(equal.key)
-        if known is not None and known.entries is entries:
+        stored = (entry.pod for entry in entries if entry.pod.has_storage)
+        volumes = [volume_places(self._cluster.volumes, pod) for pod in stored] if len(entries) > 1 else ()
+        if known is not None and known.entries is entries and known.volumes == volumes:
             return known
         pods = [one.pod for one in entries]
         preemptor = waiting_preemptor(self._cluster, pods)
@@ -266,7 +270,7 @@ class Prechecks:
         shares = digest_of([one.spec.devices for one in claims])
         selected = reservation_class(self._cluster, pods[-1]), shares, repr(root), repr(zones)
         hardware = selected, tuple(one[:2] for one in sizes), own
-        found = self._asks[equal.key] = _Ask(entries, preemptor, kinds, is_plain, least, sizes, hardware)
+        found = self._asks[equal.key] = _Ask(entries, preemptor, kinds, is_plain, least, sizes, hardware, volumes)
         return found
 
     def _is_within_limits(self, ask: _Ask) -> bool:

@@ -3,6 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
+from dra_builders.manifests import HOSTNAME
 from dra_builders.shorthand import Json
 from dra_cases.backlogs import Backlog, RandomBacklog
 from dra_cases.gpu_clusters import objects
@@ -11,7 +12,7 @@ from dra_scheduling.cycle.pending.scheduling_queue import LONGEST_SILENCE, SAFET
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.crds.podgroups import PodGroup
-from dra_scheduling.model.pods import PodResourceClaim
+from dra_scheduling.model.pods import Pod, PodResourceClaim
 
 pytestmark = pytest.mark.slow
 
@@ -187,6 +188,28 @@ def test_a_job_that_has_come_to_lack_only_a_volume_starts_once_it_can_have_one(c
     world.run()
 
     assert list(world.placed) == ["w3"]
+
+
+def test_a_gang_starts_once_volumes_on_different_nodes_are_set_aside_for_its_members() -> None:
+    storage = {"storageClasses": {"std": {"static": True}}, "pvcs": {"a": {}, "b": {}}, "pvs": {"a": {}, "b": {}}}
+    nodes = {name: {"gpus": 1} for name in "ab"}
+    world = Backlog({"nodes": nodes, "groups": {"g": {"min": 2}}, **storage}, NO_RESERVATIONS)
+    world.submit("r", size=2, gpus=1)
+    world.settle()
+    for made in objects({"pods": {f"g-{name}": {"group": "g", "gpus": 1, "volumes": [name]} for name in "ab"}}):
+        # Members are of one class only if they call their volumes the same.
+        volumes = [replace(volume, name="data") for volume in made.spec.volumes] if isinstance(made, Pod) else ()
+        world.put(replace(made, spec=replace(made.spec, volumes=tuple(volumes))) if volumes else made)
+    waiting(world, 2, 2, 2)
+    world.put(*objects({"pvs": {name: {"claim": f"not-{name}"} for name in "ab"}}))
+    world.end("r")
+    world.settle()
+    assert world.started == []
+
+    world.put(*objects({"pvs": {f"for-{name}": {"claim": name, "at": {HOSTNAME: name}} for name in "ab"}}))
+    world.settle()
+
+    assert world.started == ["g-a", "g-b"]
 
 
 def test_only_the_first_job_of_a_queue_that_gets_a_quota_searches_in_vain() -> None:
