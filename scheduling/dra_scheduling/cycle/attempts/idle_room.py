@@ -77,7 +77,10 @@ class IdleRoom:
         for name in {*cluster.nodes, *known} if changed is Everything.EVERYTHING else changed.union(moved):
             self._left_over.pop(name, None)
             before, now = known.get(name), self._read(name)
-            if self._parts.pop(name, None) is None and now == before:
+            self._parts.pop(name, None)
+            # No count shows that a partition or share has come free.
+            is_uncounted = now is not None and now.devices is None
+            if now == before and not is_uncounted:
                 continue
             self._answers.clear()
             self._usable.clear()
@@ -86,7 +89,7 @@ class IdleRoom:
                 self._state.fresh.discard(name)
                 continue
             known[name] = now
-            if before is None or now.reservation != before.reservation or now.has_more_than(before):
+            if before is None or is_uncounted or now.reservation != before.reservation or now.has_more_than(before):
                 self._state.fresh.add(name)
 
     def forget_fresh(self) -> None:

@@ -15,7 +15,8 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cycle.attempts.idle_room import IdleRoom, sizes_of
 from dra_scheduling.cycle.pending.queue_state import IdleRoomState
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.victims.actions import find_victims, may_join_moves
 from dra_scheduling.victims.combined_rights import CombinedRights
 from dra_scheduling.victims.consolidation import SpareDevices
@@ -186,6 +187,23 @@ def test_the_rest_of_a_card_is_idle_room_only_for_what_fits_into_it_and_only_onc
     assert fitting() == []
     world.api.delete(world.find(Pod, f"{node}-0-{4 if node == 'mig' else 1}"))
     assert fitting() == ["small"]
+
+
+def test_a_share_that_comes_free_after_its_pod_is_news_for_a_gang_that_also_needs_reserved_room(monkeypatch):
+    pods = full("shared") | {"p": running("plain", 0), "w": waiting(32, group="g", count=2)}
+    world = world_of(["shared", "plain"], pods, {"a": 0, "b": 4}, groups={"g": {"min": 2, "queue": "a"}})
+    monkeypatch.setattr(IdleRoom, "_reservation_on", lambda _, node: int(node == "plain"))
+    idle, sizes = IdleRoom(world.cluster, IdleRoomState()), sizes_of(world.cluster, job_of(world)[1].demands)
+    (claim,) = claim_keys(pod := world.find(Pod, "shared-0-1")).values()
+    world.drop(Pod, pod.metadata.name)
+    idle.look()
+    idle.forget_fresh()
+    assert not idle.may_fit(sizes, only_news=False)
+
+    world.drop(ResourceClaim, claim.name)
+    idle.look()
+
+    assert idle.may_fit(sizes, only_news=True)
 
 
 def random_world(seed):
