@@ -17,6 +17,7 @@ from dra_scheduling.cycle.pending.queue_state import IdleRoomState
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.victims import move_gain
 from dra_scheduling.victims.actions import find_victims, may_join_moves
 from dra_scheduling.victims.combined_rights import CombinedRights
 from dra_scheduling.victims.consolidation import SpareDevices
@@ -140,6 +141,17 @@ def test_a_partition_moves_on_its_card_with_the_engine_that_only_it_has():
     pods = {"media": running("mig", 0, "1g.10gb+me"), "fixed": running("mig", 1, priority=90), "w": waiting("4g.40gb")}
 
     assert victims_in(world_of(["mig"], pods, {"a": 1, "b": 2})) == ["media"]
+
+
+def test_a_partition_follows_into_the_rest_of_a_card_that_is_cleared_for_another_member(monkeypatch):
+    monkeypatch.setattr(move_gain, "GAINED_SECONDS", 36_000.0)
+    fixed = [("mig0", 0, "2g.20gb", 4), ("mig0", 1, "4g.40gb"), ("mig0", 1, "2g.20gb", 4), ("mig1", 1), ("plain", 0)]
+    pods = {f"fixed{number}": running(*place, priority=90) for number, place in enumerate(fixed)}
+    pods |= {"part": running("mig0", 0, "3g.40gb"), "whole": running("mig1", 0)}
+    pods |= {"w": waiting("4g.40gb", group="g", count=2)}
+    world = world_of(["mig0", "mig1", "plain"], pods, {"a": 2, "b": 6}, groups={"g": {"min": 2, "queue": "a"}})
+
+    assert victims_in(world) == ["part", "whole"]
 
 
 def test_own_partitions_on_other_nodes_do_not_make_a_borrower_try_moves_or_reclaims(monkeypatch):
