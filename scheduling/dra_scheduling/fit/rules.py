@@ -220,6 +220,11 @@ def demands(checks: Iterable[Check]) -> tuple[tuple[NodeSelectorTerm, ...], ...]
     return tuple(terms for check in checks if (terms := check.terms()))
 
 
+def static_terms(pod: Pod) -> str:
+    """Return a text that is equal only for pending pods that select and tolerate the same nodes."""
+    return repr((pod.spec.node_selector, pod.spec.affinity.node_affinity, pod.spec.tolerations))
+
+
 def static_refusal(pod: Pod, node: Node) -> Refusal | None:
     """Return the first rule that keeps the pod off the node itself, whatever else runs there."""
     # This stands for the DaemonSet controller, whose cluster has the gate on wherever such tolerations are stored.

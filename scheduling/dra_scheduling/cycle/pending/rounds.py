@@ -10,11 +10,16 @@ class RetryRound:
     def __init__(self, tried: Iterable[str], sitting_out: Mapping[str, int]) -> None:
         self.tried = set(tried)
         self.sitting_out = Counter(sitting_out)
-        """How many calls have refused a pod and then run out of time for retries. Changes wake it later."""
+        """How often a pod was kept behind a search, or refused as time for retries ran out. Changes wake it later."""
 
     def sit_out(self, uids: Iterable[str]) -> None:
-        """Let these refused pods miss changes until no other pod is ready."""
+        """Let these waiting pods miss changes until no other pod is ready."""
         self.sitting_out.update(uids)
+
+    def readmit(self, uids: Iterable[str]) -> None:
+        """Let these pods sit out no longer."""
+        for uid in uids:
+            del self.sitting_out[uid]
 
     def may_hurry(self, uid: str) -> bool:
         """Whether the pod is woken at once for room that seems to fit. One that sits out has one such try."""
