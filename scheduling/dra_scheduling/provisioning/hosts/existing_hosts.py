@@ -84,9 +84,9 @@ class Hosts:
         self.all: list[PlannedNode] = list(_emptying(cluster, situation))
         for host in planned_nodes(cluster, situation.in_flight):
             claim = cluster.inventory.claims[host.spec.name]
-            backoffs = self.backoffs.of(host.spec.table, _failures_ahead(host, claim))
-            if backoffs.every:
-                host.spec = msgspec.structs.replace(host.spec, backoffs=backoffs)
+            ahead = self.backoffs.of(host.spec.table, _failures_ahead(host, claim))
+            if ahead.every:
+                host.spec = msgspec.structs.replace(host.spec, backoffs=ahead)
             self._remember_nominated(host, claim)
             self.all.append(host)
         self._shares_devices = bool(cluster.pools.wide())

@@ -82,7 +82,7 @@ class DeviceGaps:
     @classmethod
     def kept(cls, occupants: Occupants, node: str, wanted: Wanted) -> DeviceGaps | None:
         """Return the gaps that all pods share which want these devices, until the node changes."""
-        known: dict[Wanted, DeviceGaps | None] = occupants.table(cls).setdefault(node, {})
+        known: dict[Wanted, DeviceGaps | None] = occupants.table(DeviceGaps).setdefault(node, {})
         if wanted not in known:
             keep_bounded(known, wanted, cls.on(occupants.cluster, node, wanted), KEPT_WANTED)
         return known[wanted]
