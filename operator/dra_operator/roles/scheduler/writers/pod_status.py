@@ -264,12 +264,14 @@ class PodStatusWriter(Writer):
         PENDING.labels(summary).inc()
         changes_hands = {report.reason, reason} == {UNSCHEDULABLE, WAITING_FOR_NODE}
         changes_hands |= report.reason == UNSCHEDULABLE and reason in _OVER_LIMITS
+        # For up to a minute, the pod would say that no node can be made while one is being launched for it.
+        gets_node = report.is_refusal and summary == NOMINATED
         report.pod, report.reason, report.summary, report.kinds = pod, reason, summary, (summary,)
         report.message, report.is_refusal = shortened(message, LONGEST_MESSAGE), is_refusal
         report.has_event_to_come = report.may_ask = False
         if has_moved := node != report.node:
             report.former_node, report.node = report.node, node
-        if has_moved or changes_hands:
+        if has_moved or changes_hands or gets_node:
             self._hurry(report)
         self._enqueue(report)
         return report

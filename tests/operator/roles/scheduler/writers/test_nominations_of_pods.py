@@ -14,7 +14,7 @@ from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.model.pods import PodStatus as Status
-from dra_scheduling.state.assignments import Nominated
+from dra_scheduling.state.assignments import Nominated, Unschedulable
 from dra_scheduling.wire import read
 
 PATH = "/api/v1/namespaces/default/pods/p"
@@ -119,3 +119,13 @@ async def test_only_an_own_nomination_is_cleared_if_it_is_seen_after_its_end(
     await run_briefly(world.status.run())
 
     assert [body["status"]["nominatedNodeName"] for _, path, body in world.api.calls if PATH in path] == written
+
+
+async def test_a_refused_pod_says_without_a_pause_that_it_gets_a_node(world: World) -> None:
+    reason = FoldedReason(reason="BackedOff", message="no new node", nodes=0)
+    refused = Unschedulable(pod=pod("p"), message="no new node", reasons=(reason,), wake=ClusterEvent.SUPPLY)
+    for outcome in (refused, nominated("n-1")):
+        world.status.decided(outcome)
+        await run_briefly(world.status.run())
+
+    assert [condition["message"] for condition in world.conditions()] == ["no new node", "waits for NodeClaim n-1"]
