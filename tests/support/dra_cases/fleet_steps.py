@@ -25,7 +25,8 @@ from dra_scheduling.inventory.replacements import CLOSED, DISRUPTION
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
-from dra_scheduling.nodeclaims.decision_annotations import RETRY_AFTER
+
+RETRY_AFTER = "dra-scheduler.dev/disruption-retry-after"
 
 
 class Api:

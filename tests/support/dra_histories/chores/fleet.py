@@ -1,20 +1,26 @@
 """A NodePool whose nodes also go, and what the history tells of them."""
 
+import json
+
 from dra_histories.checker import events as ev
 from dra_histories.manifests import RACK, START
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption import MarkNodeClaim, Remove
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
-from dra_scheduling.inventory.replacements import REPLACES
+from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
-from dra_scheduling.nodeclaims.decision_annotations import record_of
 from dra_soak.cluster_objects import MACHINE, instance_type, node_pool
 
 EDIT_POOL = "edit pool"
 SMALL = "two-gpus"
 TYPES = {"four-gpus": (4, 4.0), SMALL: (2, 1.5)}
 """The GPUs and the price of each. Two small nodes cost less than a large one, which is for consolidation to find."""
+
+
+def _leaving(claim: NodeClaim, annotation: str) -> tuple[str, ...]:
+    """The NodeClaims that a decision names. Other commits are played too, so only its stored form is relied on."""
+    return tuple(json.loads(claim.metadata.annotations.get(annotation) or "{}").get("nodeClaims", ()))
 
 
 class Fleet:
@@ -42,7 +48,7 @@ class Fleet:
         if known is None:
             template, claim = self._claims[node.name]
             gpus, price = TYPES[node.metadata.labels[INSTANCE_TYPE_LABEL]]
-            replaced = record.node_claims if (record := record_of(claim, REPLACES)) else ()
+            replaced = _leaving(claim, REPLACES)
             world.racks[node.name] = node.metadata.labels[RACK]
             since = seconds_of(claim.metadata.creation_timestamp) - START
             world.note(ev.Bought(node.name, since, price, template, replaced))
@@ -61,7 +67,7 @@ class Fleet:
             if isinstance(step, MarkNodeClaim):
                 self._world.note(ev.Marked(step.claim.name, step.record.reason))
             elif isinstance(step, Remove):
-                together = record.node_claims if (record := record_of(step.claim)) else ()
+                together = _leaving(step.claim, DISRUPTION)
                 self._world.note(ev.Removes(step.claim.name, step.reason, together))
 
     def _note(self, node: ev.NodeSet) -> None:
