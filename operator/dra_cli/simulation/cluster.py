@@ -34,10 +34,12 @@ from dra_scheduling.disruption import Step
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import Nomination, ProvisioningResult, is_in_flight
+from dra_scheduling.provisioning.offering_backoff import backoff_ends
 from dra_scheduling.provisioning.placeholder_daemons import placeholder_daemons
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
 from dra_scheduling.victims.search.victim_search import Victims
@@ -126,6 +128,12 @@ def _scheduler_of_files(settings: SchedulerSettings, reporter: CycleReporter) ->
     return Scheduler(settings, reporter=reporter)
 
 
+def _start_before(now: float, objects: Iterable[KubernetesObject]) -> float:
+    """Return when the loop starts, so that its first plan is made at `now`, but no back-off lasts that is over then."""
+    ends = (end for value in objects if isinstance(value, InstanceType | NodeClaim) for end in backoff_ends(value))
+    return max(now - BATCH_SECONDS, 0.0, *(end for end in ends if end <= now))
+
+
 class SimulatedCluster:
     """The objects of some files with a scheduling loop, and what it has decided so far, by pod.
 
@@ -146,7 +154,8 @@ class SimulatedCluster:
         self._reporter = _Reporter(watchers, now)
         self._scheduler = scheduler_of(settings, self._reporter)
         self._reporter.cluster = self.cluster = self._scheduler.cluster
-        self.start = max(seconds_of(now) - BATCH_SECONDS, 0.0)
+        objects = list(objects)
+        self.start = _start_before(seconds_of(now), objects)
         self.api = SimulatedApi(self._scheduler, self.start)
         self.evictions = SimulatedEvictions(self.api)
         self.updates: Sequence[RollingUpdate] = ()
