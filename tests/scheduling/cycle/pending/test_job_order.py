@@ -3,6 +3,7 @@
 from collections import Counter
 from itertools import product
 from random import Random
+from unittest.mock import patch
 
 import pytest
 from msgspec.structs import replace
@@ -12,8 +13,8 @@ from dra_builders.worlds import manifests
 from dra_cases.call_counts import calls_of
 from dra_cases.queue_tables import queue
 from dra_cases.sampling import sample_size
-from dra_cases.storage_worlds import using
 from dra_loop.loop import Loop
+from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
 from dra_scheduling.cycle.events import BindRequestWrite, ObjectChanged, WriteResult
 from dra_scheduling.cycle.pending.job_order import EARLY_REFUSALS
 from dra_scheduling.cycle.pending.scheduling_queue import PROMPT_TRIES
@@ -77,11 +78,11 @@ def test_a_pod_that_was_refused_often_does_not_lose_its_attempt_to_new_pods() ->
     assert loop.placed() == ["b1"]
 
 
+@patch.object(EqualJobs, "_membership_for", lambda *_: None)
 def behind_delayed_jobs(too_large: int, priority: int) -> tuple[list[str], int]:
-    """Free a GPU and add a pod. Return who gets it, and the refusals. Pods with unbound claims join no set."""
-    loop, patient = OneNode(2), pod("a", spec={"preemptionPolicy": "Never"}) | using("data")
+    """Free a GPU and add a pod. Return who gets it, and the refusals. Only jobs that are in no set are delayed."""
+    loop, patient = OneNode(2), pod("a", spec={"preemptionPolicy": "Never"})
     waiting = {f"large{n}": patient | {"priority": 5, "asks": {GPU: 2}} for n in range(too_large)}
-    loop.add(storageClasses={"std": {}}, pvcs={"data": {"modes": ["ReadWriteMany"]}})
     loop.add(queue("a"), pods={name: pod("a", runs="n", priority=9) for name in ("a1", "a2")})
     loop.add(pods=waiting | {"small": patient | {"priority": 5}})
     for number in range(PROMPT_TRIES):
