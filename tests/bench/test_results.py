@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from dra_bench import binds, growth, newnodes, page, page_tables, quality, small_pods
+from dra_bench import backlog_mixes, binds, growth, newnodes, page, page_tables, quality, small_pods
 from dra_bench.__main__ import SECTIONS, names
 from dra_bench.binds import Binds
 from dra_bench.clock import Took, milliseconds
@@ -81,6 +81,7 @@ def test_a_section_has_the_columns_that_the_page_shows(mark) -> None:
 def test_the_page_has_words_for_every_row() -> None:
     assert list(page_tables.DECISIONS) == [one.name for one in growth.ROWS]
     assert list(page_tables.SEARCHES) == [one.name for one in small_pods.SEARCHES]
+    assert list(page_tables.TRAITS) == list(backlog_mixes.ROWS)
     assert tuple(page_tables.POD_LISTS) == VARIANTS
 
 
@@ -148,7 +149,7 @@ def test_one_table_is_written_alone_with_its_commit_and_machine(copy, machine) -
 
 
 def test_a_run_goes_on_where_the_last_broke_off(copy, machine) -> None:
-    assert filled(copy, machine, broken="backlog-real") == ["backlog"]
+    assert filled(copy, machine, broken="backlog-mixes") == ["backlog-everything"]
     assert filled(copy, replace(machine, date="tomorrow", load=0.2)) == list(TABLES)[1:]
     assert copy.read_text().count(machine.setting) == len(TABLES)
 

@@ -4,7 +4,16 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
-from dra_bench import backlog, fleet_costs, idle_weeks, least_loss, node_faults, reclaim_weeks, role_costs
+from dra_bench import (
+    backlog,
+    backlog_mixes,
+    fleet_costs,
+    idle_weeks,
+    least_loss,
+    node_faults,
+    reclaim_weeks,
+    role_costs,
+)
 from dra_bench.quality import WEEKS
 from dra_bench.report import Table
 from dra_bench.weeks import SIZES, WITH_QUEUES
@@ -41,6 +50,16 @@ SEARCHES = {
     "plan": "new nodes for 1,000 pods",
     "forecast": "the expected starts of 150 gangs",
     "victims-leave": "a gang's promised place, while 50 of its victims end each second",
+}
+TRAITS = {
+    "karpenters-pool": "with Karpenter's NodePool for nodes without GPUs",
+    "pool-at-limit": "in a NodePool at its limit",
+    "sold-out-pool": "in a NodePool whose GPUs are sold out",
+    "one-mig-node": "with one MIG node that no job asks for",
+    "mig": "with a third more jobs, for MIG partitions",
+    "shares": "with a third more jobs, for shares of cards",
+    "models": "with quotas for three GPU models",
+    "model-without-nodes": "with a quota for a model that has no node",
 }
 PODS = {
     "extended": "with an extended resource",
@@ -83,6 +102,10 @@ def _pods(cell: str) -> str:
     return f"{count} {PODS[kind]}"
 
 
+def _cluster(cell: str) -> str:
+    return "with everything" if cell in backlog_mixes.EVERYTHING else TRAITS.get(cell, cell)
+
+
 def _week(cell: str) -> str:
     return re.sub(r"^(?:row )?(\d+)", lambda found: WEEK_NAMES[found[1]], cell)
 
@@ -121,7 +144,14 @@ WAITS = (
     *_rounded("use, %"),
     *(Column(size, _first_and_last) for size in SIZES),
 )
+MIXES = (
+    Column("cluster", _cluster),
+    *map(Column, ("nodes / waiting jobs", "CPU s a minute", "ratio to plain")),
+    *map(Column, ("longest turn, s", "within quota, p99 s", "refill, p99 s", "use, %")),
+)
 TABLES: Mapping[str, Sequence[Column]] = {
+    "backlog-everything": MIXES,
+    "backlog-mixes": MIXES,
     "backlog": tuple(map(Column, backlog.COLUMNS)),
     "backlog-real": (Column("what"), Column("measured")),
     "quality-queues": (*WAITS, *_rounded(*WITH_QUEUES[:-1]), Column(WITH_QUEUES[-1])),
