@@ -80,7 +80,7 @@ class GangController:
             key, group = JOB_KEY, f"{template.role}-{labels[JOB_INDEX]}"
         else:
             texts = {name: text for name, text in notes.items() if isinstance(text, str)}
-            level = leader_worker_set.exclusive_levels(self._policy, texts)[0] if LWS_GROUP in labels else None
+            level = leader_worker_set.exclusive_levels(self._policy, texts, {})[0] if LWS_GROUP in labels else None
             key, group = leader_worker_set.GROUP_KEY, labels.get(LWS_GROUP, "")
         if not level or not isinstance(level, str):
             return pod

@@ -369,8 +369,7 @@ class PodGrouper:
         if problem := self._unreadable.get(next(self._lineage(key))):
             raise UngroupableError(problem)
         gang = key.name.removeprefix(group_key(key.namespace, owner).name).removeprefix("-")
-        parts = self._first_gangs.revisions(key)
-        pods = list(self.members(key)) if parts else ()
+        pods, parts = list(self.members(key)), self._first_gangs.revisions(key)
         shape = family_of(owner).describe(family.ShapeInput(chain[0], terms, pods, gang, chain[1:], parts))
         if terms.serves:
             return replace(shape, description=replace(shape.description, ends=terms.serves == "false"))

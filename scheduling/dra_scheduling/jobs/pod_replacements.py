@@ -33,8 +33,8 @@ def replacement_of(
     description, part = stages.description, stages.parts.get(place.part)
     if description.is_stopped or description.is_spare:
         return Replacement.NONE
-    if hashed_gang(pod.metadata):
-        # Its successor is in another gang, for which no place can be held.
+    # The successor of a hashed group is another gang, for which no place can be held. A lost leader spends no restart.
+    if hashed_gang(pod.metadata) or (description.limits_restarts and place.ordinal > 0):
         return min(found, Replacement.AT_A_COST)
     if place.run.attempt > description.attempt:
         return found

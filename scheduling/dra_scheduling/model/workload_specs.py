@@ -132,6 +132,7 @@ class LeaderWorkerTemplate(Value, frozen=True):
     """One group of a LeaderWorkerSet; `size` counts the leader."""
 
     size: Replicas = 1
+    max_group_restarts: int | None = None
     sub_group_policy: SubGroupPolicy = SubGroupPolicy()
     worker_template: MemberTemplate = MemberTemplate()
     leader_template: MemberTemplate | None = None

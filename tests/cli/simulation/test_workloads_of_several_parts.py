@@ -130,6 +130,19 @@ def test_the_subgroups_of_a_placement_policy_are_exclusive_like_those_of_the_ann
     )
 
 
+@pytest.mark.parametrize(("budget", "returning"), [({}, {"0", "1"}), ({"maxGroupRestarts": 0}, {"0"})])
+@pytest.mark.parametrize("is_role", [False, True])
+def test_a_worker_whose_eviction_spends_a_restart_is_not_known_to_come_back(is_role, budget, returning):
+    spec = {"leaderWorkerTemplate": group()["leaderWorkerTemplate"] | budget}
+    roles = [{"name": "decode", "spec": spec}, {"name": "prefill", "spec": spec}]
+    found, known = objects_of([disaggregated(roles=roles) if is_role else new(LWS, spec)]), Cluster()
+    for one in found:
+        known.apply(one)
+
+    pods = [one for one in found if isinstance(one, Pod)]
+    assert {one.metadata.labels[LWS_WORKER] for one in pods if known.jobs.comes_back(one)} == returning
+
+
 def hashed(*groups):
     """Each group of two pods has a state and a revision."""
     top = manifest(LWS, "llm", spec={"replicas": 1, "leaderWorkerTemplate": {"size": 2}})

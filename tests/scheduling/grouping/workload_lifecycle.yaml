@@ -125,6 +125,18 @@ an exclusive replica keeps a level of its own:
       whole: "1(.rack:2(segment-0:2(1 1) segment-1:1(2))@zone)@rack"
       later: {workers-0: 1, workers-1: 2}
       binds: leader-0
+a replica of an earlier revision keeps the placement of its leader:
+  of: *lws
+  spec: {placementPolicy: {type: ExclusiveTopology, topology: zone}, leaderWorkerTemplate: {size: 3, workerTemplate: *pod}}
+  steps:
+    - {pods: {pending: leader-0}, notes: &in-rack {leaderworkerset.sigs.k8s.io/exclusive-topology: rack}, whole: "2(1 2)@rack"}
+    - edit: {spec: {placementPolicy: {type: None}}}
+      pods: {pending: leader-0}
+      notes: *in-rack
+      whole: "2(1 2)@rack"
+      later: {workers: 2}
+      binds: leader-0
+    - {pods: {pending: leader-0}, tree: "2(1 2)", binds: ""}
 a replica has the size and the revision of its leader:
   of: *lws
   spec: {leaderWorkerTemplate: {size: 2}}

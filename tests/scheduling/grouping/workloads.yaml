@@ -108,6 +108,10 @@ LeaderWorkerSet in segments with an extra leader:
   notes: {segment-size: "2"}
   spec: {leaderWorkerTemplate: {size: 5, workerTemplate: *pod}}
   groups: ["2(segment-0:2(leader:1 workers-0:2) segment-1:1(workers-1:2))"]
+LeaderWorkerSet in segments of one:
+  of: *lws
+  spec: {leaderWorkerTemplate: {size: 3, subGroupPolicy: {subGroupSize: 1}, workerTemplate: *pod}}
+  groups: ["3(segment-0:1(leader:1) segment-1:1(workers-1:1) segment-2:1(workers-2:1))"]
 LeaderWorkerSet in segments without the leader:
   of: *lws
   spec: {leaderWorkerTemplate: {size: 3, subGroupPolicy: {subGroupSize: 2, subGroupPolicyType: LeaderExcluded}, workerTemplate: *pod}}

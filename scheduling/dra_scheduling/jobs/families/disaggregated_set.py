@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.jobs.families import family
 from dra_scheduling.jobs.families.family import GangShape, GroupedBy, MemberPlace, OwnerKind, RolePlace, subgroup_name
 from dra_scheduling.jobs.families.leader_worker_set import (
@@ -38,7 +39,7 @@ _SETS = LeaderWorkerSets()
 
 
 class DisaggregatedSets(family.WorkloadFamily):
-    """DisaggregatedSets, by the rules of LeaderWorkerSet 1.0.
+    """DisaggregatedSets, by the rules of LeaderWorkerSet 1.0 and 1.1.
 
     The gang is never stale. Its controller recreates a broken replica, and the other roles may serve meanwhile.
     """
@@ -50,19 +51,20 @@ class DisaggregatedSets(family.WorkloadFamily):
     def describe(self, given: family.ShapeInput) -> GangShape:
         """Return a subgroup for each role that has replicas, or is about to."""
         groups, parts, roles = list[SubGroup](), list[DescribedPart](), list[DescribedRole]()
+        pods, limits_restarts = grouped_by(given.pods, lambda pod: _role(pod.metadata)), False
         for name, workload in sorted(_roles(given).items()):
             if workload is None:
                 groups.append(SubGroup(name, "", 1))
                 continue
             # The levels that the DisaggregatedSet names hold for all roles together.
             terms = OwnerTerms.of(workload.metadata).over(replace(given.terms, required_level="", preferred_level=""))
-            shape = _SETS.describe(family.ShapeInput(workload, terms))
+            shape = _SETS.describe(family.ShapeInput(workload, terms, pods.get(name, ())))
             groups += _subgroups(name, shape)
             parts += _parts(name, shape)
             roles.append(DescribedRole(name, shape.description.exclusive_level, shape.description.layout))
-        return GangShape(
-            subgroups=tuple(groups), description=Description(tuple(parts), may_grow=True, roles=tuple(roles))
-        )
+            limits_restarts |= shape.description.limits_restarts
+        description = Description(tuple(parts), may_grow=True, roles=tuple(roles), limits_restarts=limits_restarts)
+        return GangShape(subgroups=tuple(groups), description=description)
 
     def role_place(self, meta: ObjectMeta) -> RolePlace | None:
         """Return the place below the pod's role. Kueue admits each replica by itself, so there is none under Kueue."""

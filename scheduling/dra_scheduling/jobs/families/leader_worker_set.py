@@ -51,11 +51,13 @@ class LeaderWorkerSets(family.WorkloadFamily):
     replica_labels = LWS_NAME, LWS_GROUP
 
     def describe(self, given: family.ShapeInput) -> GangShape:
-        """Return the gang of a replica that is created now."""
+        """Return the gang of a replica that is created now, with the placement of its leader if it has one."""
         spec, notes = given.workload.spec, given.workload.metadata.annotations
         group, workers = spec.leader_worker_template, spec.leader_worker_template.worker_template
         annotated, segment = family.segmentation(workers.metadata, given.terms)
-        of_group, of_segments = exclusive_levels(spec.placement_policy, notes)
+        # The controller asks the leader, which in a rolling update may be created from an earlier revision.
+        leaders = (pod.metadata.annotations for pod in given.pods if pod.metadata.labels.get(LWS_WORKER) == "0")
+        of_group, of_segments = exclusive_levels(spec.placement_policy, notes, next(leaders, {}))
         together, of_leader, of_workers = _constraints(spec, given.terms)
         layout = LeaderLayout(
             size=group.size,
@@ -73,6 +75,7 @@ class LeaderWorkerSets(family.WorkloadFamily):
             is_spare=spec.replicas is not None and family.whole_number(given.gang.removeprefix(_GANG)) >= spec.replicas,
             exclusive_level=of_group,
             layout=layout,
+            limits_restarts=group.max_group_restarts is not None,
         )
         return replace(_shape(description, layout), constraint=together)
 
@@ -138,10 +141,17 @@ def hashed_gang_in(group: str) -> str:
     return found[0] if (found := _HASHED_GANG.search(group)) else ""
 
 
-def exclusive_levels(policy: PlacementPolicy, annotations: Mapping[str, str]) -> tuple[str, str]:
-    """Return the node labels of which each group, and each subgroup, has a domain to itself; empty for none."""
-    of_group = policy.level or annotations.get(EXCLUSIVE_TOPOLOGY, "")
-    return of_group, policy.sub_group.level or annotations.get(EXCLUSIVE_SEGMENTS, "")
+def exclusive_levels(
+    policy: PlacementPolicy, of_set: Mapping[str, str], of_leader: Mapping[str, str]
+) -> tuple[str, str]:
+    """Return the node labels of which a group, and each subgroup, has a domain to itself; empty for none.
+
+    `of_set` and `of_leader` are annotations.
+    """
+    return (
+        of_leader.get(EXCLUSIVE_TOPOLOGY) or policy.level or of_set.get(EXCLUSIVE_TOPOLOGY, ""),
+        of_leader.get(EXCLUSIVE_SEGMENTS) or policy.sub_group.level or of_set.get(EXCLUSIVE_SEGMENTS, ""),
+    )
 
 
 def exclusively(affinity: Affinity, key: str, value: str, level: str) -> Affinity:
@@ -191,8 +201,8 @@ def _shape(description: Description, layout: LeaderLayout) -> GangShape:
     if not size:
         workers = SubGroup(WORKERS, parent, layout.size - 1, None, NO_CONSTRAINT if parent else layout.workers)
         return GangShape(subgroups=(*groups, leader, workers), description=description)
-    # Where the workers divide evenly, the leader is an extra member of the first segment.
-    first = int(layout.is_leader_apart or (layout.size - 1) % size == 0)
+    # Where the workers divide evenly and the whole group does not, the leader is an extra member of the first segment.
+    first = int(layout.is_leader_apart or layout.size % size == 1)
     groups.append(leader if layout.is_leader_apart else replace(leader, parent="segment-0"))
     groups += _segments(layout, first, parent)
     return GangShape(subgroups=tuple(groups), segments=Segments(WORKERS, size, first), description=description)
@@ -204,4 +214,5 @@ def _segments(layout: LeaderLayout, first: int, parent: str) -> Iterator[SubGrou
     for index, start in enumerate(starts):
         workers = min(start + layout.segment_size, layout.size) - max(start, 1)
         yield SubGroup(f"segment-{index}", parent, topology_constraint=layout.segment)
-        yield SubGroup(f"{WORKERS}-{index}", f"segment-{index}", workers)
+        if workers:
+            yield SubGroup(f"{WORKERS}-{index}", f"segment-{index}", workers)

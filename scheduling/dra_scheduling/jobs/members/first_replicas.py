@@ -1,7 +1,8 @@
 """The replicas of services that have several roles, beside the gang of the first ones.
 
 Where replicas have numbers, a role's first is number 0. Otherwise it is chosen here: the oldest that runs, or else the
-oldest. That follows from the pods alone, so a restart chooses the same.
+oldest without a scheduling gate, since a controller may keep one gated for good. That follows from the pods alone, so a
+restart chooses the same.
 """
 
 from collections.abc import Collection
@@ -29,6 +30,7 @@ class _Candidate(NamedTuple):
 
     is_ending: bool
     is_unbound: bool
+    is_gated: bool
     created: str
     gang: JobKey
 
@@ -56,7 +58,8 @@ class FirstReplicas:
         if own is None or own.source is not GroupSource.OWNER or place is None or place.is_first:
             return self.remove_pod(key)
         role = ServiceRole(group_key(meta.namespace, place.owner, place.place.gang), place.role)
-        now = _Candidate(meta.is_deleting or pod.is_finished, not pod.spec.node_name, meta.creation_timestamp, own.job)
+        is_ending, is_gated = meta.is_deleting or pod.is_finished, bool(pod.spec.scheduling_gates)
+        now = _Candidate(is_ending, not pod.spec.node_name, is_gated, meta.creation_timestamp, own.job)
         before = exchange(self.pods, key, (role, now))
         if before == (role, now):
             return ()

@@ -71,7 +71,7 @@ class DescribedRole(Value, frozen=True):
 
 
 class Description(Value, frozen=True):
-    """What follows from a workload's spec and status. It never depends on pods, so it cannot outlive them."""
+    """What follows from a workload's spec and status. It has no state of pods, which it could outlive."""
 
     parts: tuple[DescribedPart, ...] = ()
     """Only those of which there is something to say, each after the parts that it waits for."""
@@ -98,6 +98,8 @@ class Description(Value, frozen=True):
     roles: tuple[DescribedRole, ...] = ()
     bundles: tuple[str, ...] = ()
     """The subgroups that only keep several parts in one domain."""
+    limits_restarts: bool = False
+    """Whether the loss of a worker counts against a number of restarts, after which its replica stays down."""
 
 
 NO_DESCRIPTION = Description()

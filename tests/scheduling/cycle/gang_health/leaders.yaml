@@ -196,6 +196,13 @@ each exclusive subgroup needs a rack of its own:
     a second one: {adds: {nodes: {c1: {gpus: 2, labels: {rack: c}}}}, binds: 'llm-0@[bc]1'}
     workers: {creates: [llm-0-*], binds: '3 llm-0-*@[bc]1', held: {}}
 
+a leader is alone in an exclusive subgroup of one:
+  world: {nodes: {a1: {gpus: 1, labels: {rack: a}}, b1: {gpus: 1, labels: {rack: b}}}}
+  workloads: {llm: {kind: lws, size: 2, segment: 1, exclusive: true}}
+  steps:
+    leader: {creates: [llm-0], binds: 'llm-0@?1', charged: {default-queue: 2}}
+    worker: {creates: [llm-0-1], binds: 'llm-0-1@?1', held: {}}
+
 the leaders of an exclusive JobSet start together in racks that hold their Jobs:
   world: *racks
   workloads: {train: {kind: jobset, exclusive: true, jobs: {w: {replicas: 2, pods: 3}}}}
@@ -390,6 +397,13 @@ without numbers, the oldest replica of each role is its first:
     prefill: {creates: [prefill-0*], binds: '2 decode-*, 2 prefill-0*'}
     a replica is lost: {removes: [Pod/prefill-0*], seconds: 5}
     another gets its place: {creates: [prefill-1*], binds: 2 prefill-1*}
+
+a replica without a number is not the first while its leader has a gate:
+  world: {nodes: {n1: {gpus: 4}}}
+  workloads: {pd: {kind: disaggregated, hashed: true, roles: {decode: {}, prefill: {replicas: 2}}}}
+  steps:
+    gated: {creates: [prefill-0], admitted: {spec: {schedulingGates: [{name: group-replacement}]}}, seconds: 5}
+    the others: {creates: [decode-*, prefill-1*], binds: '2 decode-*, 2 prefill-1*'}
 
 the first replicas keep a rack for each role's workers, and their segments:
   world: *two-racks
