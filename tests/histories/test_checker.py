@@ -240,6 +240,14 @@ def on_machine(template=None, **terms):
     return [*machine, *pending("v", **terms), ev.Bound("v0", "pool")]
 
 
+def both_replicas_consolidated(grace=None, **terms):
+    """A node of the NodePool goes, on which the two ready replicas of a service run."""
+    template = ev.Template(grace=grace)
+    machine = [ev.Upkeep(template), ev.Bought("pool", 0, 4, template), ev.NodeSet("pool", 4)]
+    pods = [(ev.Created(name, "s", name, 1), ev.Bound(name, "pool", is_ready=True)) for name in ("s0", "s1")]
+    return [*machine, ev.Submitted("s", **SERVICE, **terms), *pods[0], *pods[1], CONSOLIDATED[0]]
+
+
 FOR_NODES = ev.Evicted("v0", ev.MISSING_NODES, "p0", ("m",))
 BLAMES_PARENT = ev.Evicted("v0", ev.RECLAIM, "p0", detail=ev.PARENT_BORROWED)
 TIE = [A, *running("v", queue="a"), *pending("p", queue="a", serves=True, names_priority=False)]
@@ -752,6 +760,9 @@ CASES = SERVICE_CASES | {
         "saving",
         [*on_machine(), 600, ev.Bought("new", 600, 3.5, replaces=("pool",)), ev.NodeSet("new", 2), *CONSOLIDATED],
     ),
+    "all replicas are drained for a saving": ("outage", both_replicas_consolidated()),
+    "their budget lets them go one by one": ("", both_replicas_consolidated(budget=1)),
+    "the node's grace period cuts that short": ("outage", both_replicas_consolidated(grace=200, budget=1)),
     "a bare pod is lost for a saving": ("saving", [*on_machine(is_bare=True), *CONSOLIDATED]),
     "a pod is drained from a node that stays": ("cause", [*on_machine(), DRAINED]),
     "a node goes as expired before its time": ("cause", [*on_machine(**SERVICE), 500, *EXPIRED]),

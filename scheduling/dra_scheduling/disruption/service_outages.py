@@ -8,21 +8,24 @@ waits only before the last ready replica, while another is being moved or is und
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
 
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.charges.restricted_nodes import is_down
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import controller_of
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
 from dra_scheduling.inventory.replacements import is_to_go
-from dra_scheduling.jobs.services import Replica, ServiceKey
+from dra_scheduling.jobs.services import WHOLE, Replica, ServiceKey
 from dra_scheduling.model.crds.holds import MOVE, Beneficiary
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.topology.pod_selectors import is_covered
 
 START_SECONDS = 1_800.0
-"""A drifted node waits for a replica that is not ready until that is so old."""
+"""So long a replica may take to be ready. A drifted node waits for one until that is so old."""
 DRAINED_SHARE = 0.25
 """So much of a service may be away for drains, as in a default rollout. Else no node with two replicas could go."""
 
@@ -39,6 +42,7 @@ class ServiceOutages:
         self._leaving: dict[ObjectKey, bool] = {}
         self._absent: dict[ServiceKey, set[Replica | None]] = {}
         self._going: dict[ServiceKey, list[ObjectKey]] = {}
+        self._kept: dict[tuple[ObjectKey, ServiceKey], bool] = {}
 
     def caused_by(self, pods: Iterable[Pod]) -> list[ServiceKey]:
         """Return the services that lose their last ready replica with these pods."""
@@ -103,14 +107,15 @@ class ServiceOutages:
         """Return `out_of_turn` for nodes. A drain evicts all pods at once, unless a budget sets its pace."""
         if not self._services:
             return {}
-        budgets = PodBudgets(self._cluster.budgets)
+        # One pod that no budget holds back may be the one that the budget of the others counts on.
+        hurried = self._replicas(pod for pods in nodes.values() for pod in pods if not self._is_paced(pod))
+        services = {one.service for one in hurried.values()}
 
         def is_unpaced(pod: Pod) -> bool:
-            return not any(one.status.desired_healthy for one in budgets.of(pod))
+            return (replica := self._services.replica_of(pod)) is not None and replica.service in services
 
-        found = self.out_of_turn(
-            {node: list(filter(is_unpaced, pods)) for node, pods in nodes.items()}, share=DRAINED_SHARE
-        )
+        unpaced = {node: list(filter(is_unpaced, pods)) for node, pods in nodes.items()}
+        found = self.out_of_turn(unpaced, share=DRAINED_SHARE)
         return {node: f"a pod on it is {why}" for node, why in found.items()}
 
     def is_worth_waiting(self, pods: Sequence[Pod], now: float) -> bool:
@@ -122,6 +127,34 @@ class ServiceOutages:
             if is_recent or (self._is_leaving(pod.key) and not meta.is_deleting):
                 return True
         return False
+
+    @cached_property
+    def _budgets(self) -> PodBudgets:
+        return PodBudgets(self._cluster.budgets)
+
+    def _is_paced(self, pod: Pod) -> bool:
+        """Whether a budget keeps the pod's service up during a drain. None can make up for a lost head."""
+        replica = self._services.replica_of(pod)
+        if replica is None or replica.name == WHOLE:
+            return False
+        is_kept = any(self._keeps_a_replica(one, replica.service) for one in self._budgets.of(pod))
+        return is_kept and _drain_waits_for_start(self._cluster, pod)
+
+    def _keeps_a_replica(self, budget: PodDisruptionBudget, service: ServiceKey) -> bool:
+        """Whether the budget lets fewer pods go than the service has replicas under it. It may select others too."""
+
+        def is_under_budget(key: ObjectKey) -> bool:
+            pod = self._cluster.pod(key)
+            return pod is not None and not pod.metadata.is_deleting and is_covered(pod, budget)
+
+        if (asked := (budget.key, service)) not in self._kept:
+            status, replicas = budget.status, self._services.replicas(service)
+            serving = (keys for one, keys in replicas.items() if one.name != WHOLE)
+            covered = sum(all(map(is_under_budget, keys)) for keys in serving)
+            # Pods that are not ready may become so during the drain.
+            may_go = max(status.expected_pods, status.current_healthy) - status.desired_healthy
+            self._kept[asked] = status.desired_healthy > 0 and may_go < covered
+        return self._kept[asked]
 
     def _is_in_use(self, pod: Pod) -> bool:
         idle = self._cluster.idle_jobs
@@ -189,6 +222,14 @@ def _is_to_be_evicted(cluster: Cluster, pod: Pod) -> bool:
         return True
     inventory, state = cluster.inventory, cluster.nodes.get(pod.spec.node_name)
     return state is not None and any(is_to_go(inventory.claims[one]) for one in inventory.claims_of_node(state.node))
+
+
+def _drain_waits_for_start(cluster: Cluster, pod: Pod) -> bool:
+    """Whether a replica has time to start before the grace period of the pod's node overrides all budgets."""
+    inventory, state = cluster.inventory, cluster.nodes.get(pod.spec.node_name)
+    claims = (inventory.claims[one] for one in inventory.claims_of_node(state.node)) if state else ()
+    periods = (duration_of(one.spec.termination_grace_period) for one in claims)
+    return all(seconds is None or seconds - pod.grace_seconds >= START_SECONDS for seconds in periods)
 
 
 def _last_of(service: ServiceKey) -> str:

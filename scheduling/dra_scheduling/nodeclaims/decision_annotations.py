@@ -9,6 +9,8 @@ from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.metadata.format_versions import json_problem, versioned
 
+DISRUPTION_GIVEN_UP = "DisruptionGivenUp"
+"""The reason of the Event about a decision that is taken back, and of the removal of what was made for it."""
 RETRY_AFTER = "dra-scheduler.dev/disruption-retry-after"
 """On a NodeClaim whose disruption was given up: until when none is tried again (RFC 3339, UTC)."""
 PAUSE_SECONDS = 300.0

@@ -19,7 +19,7 @@ from dra_scheduling.nodeclaims.conditions import (
     has_taint,
     is_own,
 )
-from dra_scheduling.nodeclaims.decision_annotations import DecisionRecord, handover_of
+from dra_scheduling.nodeclaims.decision_annotations import DISRUPTION_GIVEN_UP, DecisionRecord, handover_of
 from dra_scheduling.nodeclaims.karpenter_nodeclaims import REBOOTING
 from dra_scheduling.nodeclaims.kept_nodes import is_kept
 from dra_scheduling.nodeclaims.lifecycle import NodeClaimSituation, SetupDeadline
@@ -63,7 +63,7 @@ def handover_step(at: NodeClaimSituation) -> Step:
         return _removal(at, node, record)
     if is_closed_by_scheduler(at.claim, node):
         return ChangeNode(name=node.name, uid=node.metadata.uid, removed=(DISRUPTED_TAINT,))
-    return TakeBack(notices=(Notice(reason="DisruptionGivenUp", message=f"Node stays after all: {why}"),))
+    return TakeBack(notices=(Notice(reason=DISRUPTION_GIVEN_UP, message=f"Node stays after all: {why}"),))
 
 
 def _removal(at: NodeClaimSituation, node: Node, record: DecisionRecord) -> Step:

@@ -340,6 +340,45 @@ def test_a_node_with_all_replicas_goes_only_if_a_budget_keeps_one_up(replicas, k
     assert (decide(fleet) is not None) == goes
 
 
+@pytest.mark.parametrize(
+    ("expected", "healthy", "kept", "goes"),
+    [(2, 2, 1, True), (3, 3, 1, False), (3, 3, 2, True), (3, 2, 1, False), (9, 9, 7, False), (9, 9, 8, True)],
+)
+def test_a_budget_that_other_pods_can_satisfy_keeps_no_replica_up(expected, healthy, kept, goes) -> None:
+    fleet = Fleet()
+    fleet.node("a", "gpu-4")
+    status = {"expectedPods": expected, "currentHealthy": healthy, "desiredHealthy": kept}
+    fleet.show(budget("shop", {}, 1) | {"status": status | {"disruptionsAllowed": healthy - kept}})
+    for name in "xy":
+        fleet.pod(name, "a", gpus=1, serves=True)
+
+    assert (decide(fleet) is not None) == goes
+
+
+@pytest.mark.parametrize(
+    ("of_node", "of_pod", "goes"), [("0s", 30, False), ("5m", 30, False), ("1h", 30, True), ("1h", 3600, False)]
+)
+def test_a_budget_keeps_no_replica_up_if_the_drain_overrides_it_before_another_can_start(of_node, of_pod, goes) -> None:
+    fleet = Fleet()
+    fleet.node("a", "gpu-4", claim={"terminationGracePeriod": of_node})
+    fleet.show(budget("web", {}, 1) | {"status": {"disruptionsAllowed": 1, "desiredHealthy": 1}})
+    for name in "xy":
+        fleet.pod(name, "a", gpus=1, serves=True, spec={"terminationGracePeriodSeconds": of_pod})
+
+    assert (decide(fleet) is not None) == goes
+
+
+@pytest.mark.parametrize(("grace", "going"), [("1h", 2), ("5m", 1)])
+def test_a_merge_takes_all_replicas_only_if_every_drain_keeps_to_their_budget(grace, going) -> None:
+    fleet = Fleet()
+    fleet.show(budget("web", {}, 1) | {"status": {"disruptionsAllowed": 1, "desiredHealthy": 1}})
+    for name, period in (("a", "1h"), ("b", grace)):
+        fleet.node(name, "gpu-4", claim={"terminationGracePeriod": period})
+        fleet.pod(name, name, gpus=1, serves=True)
+
+    assert len(gone(decide(fleet))) == going
+
+
 @pytest.mark.parametrize(("other", "goes"), [("", True), (NOW, False), (BORN, True)])
 def test_drift_takes_the_last_ready_replica_unless_another_is_starting(other, goes) -> None:
     fleet = Fleet(disruption={"consolidateAfter": "Never"})

@@ -149,6 +149,29 @@ def test_a_node_stays_if_its_replica_has_become_the_only_one() -> None:
     assert (type(step), step.notice) == (AbandonDecision, "a pod on it is needed to keep ReplicaSet default/o up")
 
 
+@pytest.mark.parametrize(
+    ("change", "goes"), [("none", True), ("replaced", False), ("to go", False), ("down for long", True)]
+)
+def test_a_drifted_node_stays_if_it_has_got_the_last_ready_replica_and_another_is_coming(change, goes) -> None:
+    api = Api(fleet := Fleet(disruption={"consolidateAfter": "Never"}))
+    for name in "ab":
+        fleet.node(name)
+        fleet.pod(name, name, gpus=1, serves=True)
+    fleet.pool("pool", template={"expireAfter": "100h"}, disruption={"consolidateAfter": "Never"})
+    api.take(api.begin())
+    api.settle()
+    bring_up(api)
+    if change == "to go":
+        other = fleet.claim_of("b")
+        fleet.cluster.apply(replace(other, metadata=replace(other.metadata, deletion_timestamp=NOW)))
+    elif change != "none":
+        fleet.pod("b", "b", serves=True, phase="Pending", born=NOW if change == "replaced" else fleets.BORN)
+
+    (step,) = api.steps()
+
+    assert (type(step), "last ready replica" in step.notice) == ((Remove, False) if goes else (AbandonDecision, True))
+
+
 def replaced_at_the_limit() -> tuple[Api, str]:
     """The replacement in a pool of one node is up, and the old node has got a pod that must stay."""
     api = oversized()

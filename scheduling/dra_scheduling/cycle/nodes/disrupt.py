@@ -22,7 +22,6 @@ from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.disruption import DisruptionView, Ineligible, MarkUnfit, Stay, Step, WhatIfOptions
-from dra_scheduling.disruption.execution import GIVEN_UP
 from dra_scheduling.disruption.nodeclaim_cache import NodeClaimCache
 from dra_scheduling.disruption.replacement_pods import SuccessorsState
 from dra_scheduling.disruption.unfit_nodes import changed_marks, concerned_claims
@@ -31,7 +30,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import REPLACEMENT, Hold
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, has_taint
-from dra_scheduling.nodeclaims.decision_annotations import handover_of
+from dra_scheduling.nodeclaims.decision_annotations import DISRUPTION_GIVEN_UP, handover_of
 from dra_scheduling.provisioning.pending_changes import VanishedPool
 from dra_scheduling.provisioning.pods_at_limits import PodsAtLimits
 
@@ -306,5 +305,5 @@ def _contents(view: DisruptionView, claim: NodeClaim) -> tuple[str, frozenset[st
 def is_taken_back(step: Step) -> TypeGuard[disruption.AbandonDecision | disruption.Remove]:
     """Whether the step is one of those that end a decision because it was no good."""
     return isinstance(step, disruption.AbandonDecision) or (
-        isinstance(step, disruption.Remove) and step.reason == GIVEN_UP
+        isinstance(step, disruption.Remove) and step.reason == DISRUPTION_GIVEN_UP
     )

@@ -17,6 +17,8 @@ NOTICE_SECONDS = SEARCH_SECONDS + 2
 """Within so long a running scheduler has seen that a node has expired or drifted."""
 GOING_SECONDS = 900.0
 """Within so long a node goes that nothing keeps: for some searches, a drain and the end of its pods."""
+START_SECONDS = 1800.0
+"""So long the manual gives a replica to start."""
 ROUNDING = 1.0
 
 
@@ -141,7 +143,7 @@ class Removals:
             own = [one for one in books.pods.values() if one.gang.workload is job]
             if job.is_bare or sum(pod.gang.floor.values()) > 1 + job.serves * len(own):
                 yield "saving", f"{pod.made.pod} would not come back, or stop its gang"
-            elif job.serves and is_up(books, own) and not is_up(books, (one for one in own if one not in pods)):
+            elif job.serves and is_up(books, own) and not is_up(books, self._left_by_drain(pod, own)):
                 yield "outage", f"{job.workload} has no ready replica elsewhere"
         staying = [one for one in removal.together if one not in self._removes]
         new = [one for one in books.bought.values() if removal.node in one.replaces and books.nodes[one.node].gpus]
@@ -150,6 +152,16 @@ class Removals:
         saved, lost = self._balance(staying, price)
         if lost > max(saved, 0):
             yield "saving", f"that is known to save {saved:.1f} at most, and loses work for {lost:.1f}"
+
+    def _left_by_drain(self, pod: Member, own: list[Member]) -> list[Member]:
+        """Return the pods of its service that stay while the pod is replaced.
+
+        A budget over replicas of one pod keeps one of them, unless the node's grace period soon overrides it.
+        """
+        grace = self._books.bought[pod.node].template.grace
+        has_time = grace is None or grace > START_SECONDS
+        is_paced = pod.gang.workload.budget and has_time and all(len(one.gang.running) <= 1 for one in own)
+        return [one for one in own if one is not pod and (is_paced or one.node != pod.node)]
 
     def _balance(self, nodes: list[str], new_price: float) -> tuple[float, float]:
         """Return what the removal of these nodes saves at most, and the least that their pods' work has cost."""

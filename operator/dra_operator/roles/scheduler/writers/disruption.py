@@ -34,14 +34,13 @@ from dra_scheduling.inventory.replacements import CLOSED, DISRUPTION, OVER_LIMIT
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
-from dra_scheduling.nodeclaims.decision_annotations import RETRY_AFTER
+from dra_scheduling.nodeclaims.decision_annotations import DISRUPTION_GIVEN_UP, RETRY_AFTER
 from dra_scheduling.wire import key_of, write, write_value
 
 DISRUPTING = "Disrupting"
 DISRUPTED = "Disrupted"
 NODE_CLOSED = "NodeClosed"
 NODE_REOPENED = "NodeReopened"
-GIVEN_UP = "DisruptionGivenUp"
 UNCONSOLIDATABLE = "Unconsolidatable"
 
 _log = log("disruption")
@@ -102,7 +101,7 @@ class DisruptionWriter(QueuedWriter):
                 await self._annotate(claim, {UNFIT: mark.text if mark else None})
             case AbandonDecision(claim=claim, retry_after=until, notice=notice):
                 await self._annotate(claim, {DISRUPTION: None, RETRY_AFTER: until})
-                self.recorder.report(warning(claim, GIVEN_UP, f"Node stays after all: {notice}"))
+                self.recorder.report(warning(claim, DISRUPTION_GIVEN_UP, f"Node stays after all: {notice}"))
             case Remove(claim=claim, reason=reason, notice=notice):
                 await self._delete(claim)
                 self.recorder.report(normal(claim, DISRUPTED, f"Node is deleted ({reason}): {notice}"))
