@@ -179,6 +179,9 @@ def await_nodes(loop: Wiring, cycle: Cycle) -> None:
     if loop.provisioner is not None:
         loop.pods.queue.wake(loop.provisioner.backoff_ended(cycle.now), cycle.now)
         loop.wake(loop.provisioner.hold_gang_nodes(cycle.now), cycle.now)
+        if loop.provisioner.supply.expire(cycle.now) and loop.pods.queue.has_waiting(ClusterEvent.SUPPLY):
+            # A job that was tried since the change may have been refused by a proof from before it.
+            loop.pods.queue.start_nets(cycle.now)
         loop.attempts.equal_jobs.follow_supply(cycle.now)
 
 

@@ -33,7 +33,7 @@ def find_plan(
     if own is not None and own.finding is not None and (plan := checked_plan(cluster, pods, own.finding)) is not None:
         return plan
     if own is not None and own.is_last:
-        return (yield from planner.plan_in_steps(cluster, _first_part(cluster, pods, options), options))
+        return (yield from planner.plan_in_steps(cluster, first_part(cluster, pods, options), options))
     # A plan reads all of these pods before it first looks at the clock.
     read = len(pods) + sum(len(nominees_of(claim)) for claim in in_flight(cluster))
     if read <= MOST_PLANNED_IN_LOOP and (plan := _short_plan(is_long, cluster, pods, options)) is not None:
@@ -63,7 +63,7 @@ def _short_plan(
     return None
 
 
-def _first_part(cluster: Cluster, pods: Sequence[Pod], options: PlanOptions) -> list[Pod]:
+def first_part(cluster: Cluster, pods: Sequence[Pod], options: PlanOptions) -> list[Pod]:
     """Return the pods that the loop plans by itself: the first, and those that have a node, with their whole gangs."""
     first = (*pods[:MOST_PLANNED_IN_LOOP], *(pod for pod in pods if options.existing.get(pod.metadata.uid)))
     uids, gangs = {pod.metadata.uid for pod in first}, {job.key for job in gangs_of(cluster, first)}

@@ -3,9 +3,12 @@
 The hosts of a plan are asked about the pod alone, and without what comes and goes while the supply stays the same: its
 queue's limits, reservations, volumes, affinity and spread. All that only rules out more hosts. So a plan would refuse
 the pod too, and would do so until the `revision` changes.
+
+The revision misses rare inputs, such as a hand-made claim of a DaemonSet. So all proofs also end some time after any
+change in the cluster. In a cluster at rest they last.
 """
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterable, Sequence
 from functools import cached_property
 
 from msgspec.structs import replace
@@ -17,6 +20,7 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import usable_claims
+from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -35,16 +39,19 @@ from dra_scheduling.provisioning.placeholder_daemons import daemons_evicted_by
 from dra_scheduling.provisioning.reserved_capacity import ReservedCapacity
 from dra_scheduling.provisioning.result import with_unusable_pools
 from dra_scheduling.provisioning.who_provisions import is_beyond_karpenter
-from dra_scheduling.wire import KubernetesObject
 
 MOST_IN_FLIGHT, MOST_ASKED = 64, 4
 """With more NodeClaims in flight, or more that may suit a pod, a proof for each costs more than a plan for all."""
 KEPT_ANSWERS = 20_000
 BUDGET = SearchBudget(steps=5_000)
 """A longer search for devices is left to a plan, which can go on in the background."""
+EXPIRY_SECONDS = 120.0
+"""Shorter than any safety net, so that the attempt which a change leads to finds new proofs."""
 _CHANGES_SUPPLY = ClusterEvent.SUPPLY | ClusterEvent.CLASSES | ClusterEvent.NODE
 _END_OF_TIME = "9999"
 Refusals = tuple[Refusal, ...]
+Revision = tuple[object, ...]
+_NO_PROOFS: Revision = ("no proofs",)
 
 
 class _Supply:
@@ -93,10 +100,13 @@ class _Supply:
 
 
 class ExhaustedSupply:
-    """The proofs for one cluster. Pods that ask the same of a node share one."""
+    """The proofs for one cluster. Pods that ask the same of a node share one. Unless it `is_on`, there are none."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        self._cluster = cluster
+    def __init__(self, cluster: Cluster, reporter: CycleReporter, expires: float | None, *, is_on: bool) -> None:
+        self._cluster, self._reporter, self._is_on = cluster, reporter, is_on
+        self.expires = expires
+        """When all proofs end; None if nothing has changed since they last did."""
+        self._is_outdated = True
         self._flying: dict[str, NodeClaim] = {}
         self._supply: _Supply | None = None
         self._offer: object = None
@@ -112,30 +122,49 @@ class ExhaustedSupply:
         """Forget what holds only within one call of `decide`."""
         self._has_suspects = None
 
-    def changed(self, change: ClusterEvent, value: KubernetesObject | None = None) -> None:
-        """Take note of a change, and of the object that the cluster took in for it."""
-        for name in self._cluster.inventory.claims_of_node(value) if isinstance(value, Node) else ():
-            self._follow_claim(name)
-        if change & _CHANGES_SUPPLY or (isinstance(value, Node) and value.name not in self._cluster.nodes):
-            self._supply = None
+    def changed(self, change: ClusterEvent) -> None:
+        """Take note of a change of these kinds."""
+        if change & _CHANGES_SUPPLY:
+            self._is_outdated = True
 
-    def revision(self, now: float) -> object:
+    def node_changed(self, node: Node, claims: Iterable[str]) -> None:
+        """Take note of a node that the cluster took in or removed, with the names of its NodeClaims."""
+        for name in claims:
+            self._follow_claim(name)
+        if node.name not in self._cluster.nodes:
+            self._is_outdated = True
+
+    def start_expiry(self, now: float) -> None:
+        """Let the proofs end some time after this change, even if it should not concern them."""
+        if self.expires is None and self._is_on:
+            self.expires = now + EXPIRY_SECONDS
+
+    def expire(self, now: float) -> bool:
+        """Forget all proofs if their time has come; return whether it has."""
+        if self.expires is None or now < self.expires:
+            return False
+        self.expires, self._is_outdated, self._of_pools, self._of_claims = None, True, {}, {}
+        return True
+
+    def revision(self, now: float) -> Revision:
         """Return a value that changes whenever a proof may end."""
         if (supply := self._read(now)) is None:
-            return None
+            return _NO_PROOFS
         return supply.offer, supply.state_of(supply.flying), supply.state_of(supply.with_devices)
 
     def refusals(self, pod: Pod, now: float) -> Refusals:
         """Return why no NodePool makes a node for the pod; nothing if it may get one, or a place on one in flight."""
+        if (supply := self._read(now)) is None:
+            return ()
         try:
-            supply = self._read(now)
-            return () if supply is None else self._refusals(supply, _without_volumes(pod))
-        except Exception:  # noqa: BLE001  the plan meets the same defect, and reports it for this pod alone
+            return self._refusals(supply, _without_volumes(pod))
+        except Exception as error:  # noqa: BLE001  without a proof the pod is planned for
+            self._reporter.failed(Phase.PLAN, error, (pod,))
             return ()
 
-    def explained(self, pod: Pod, now: float) -> Refusals:
-        """Return the `refusals` with what uses up the limits just now: a reservation, or a bad node."""
-        cluster, found = self._cluster, self.refusals(pod, now)
+    def explained(self, pod: Pod, found: Refusals) -> Refusals:
+        """Return the pod's `refusals` with what uses up the limits just now: a reservation, or a bad node."""
+        cluster = self._cluster
         if (supply := self._supply) is None or all(refusal.reason != LIMIT_REACHED.reason for refusal in found):
             return found
         if self._has_suspects is None:
@@ -150,16 +179,18 @@ class ExhaustedSupply:
         claim = inventory.claims.get(name)
         is_flying = claim is not None and is_in_flight(self._cluster, claim) and not inventory.is_karpenters(claim)
         if exchange(self._flying, name, claim if is_flying else None) is not None or is_flying:
-            self._supply = None
+            self._is_outdated = True
 
     def _read(self, now: float) -> _Supply | None:
-        """Return the present supply; None while too many NodeClaims are in flight."""
-        if self._supply is not None and self._supply.wide != _wide_drivers(self._cluster):
-            self._supply = None
-        if self._supply is None and len(self._flying) <= MOST_IN_FLIGHT:
+        """Return the present supply; None while nothing can be proved."""
+        if not self._is_outdated and (self._supply is None or self._supply.wide == _wide_drivers(self._cluster)):
+            return self._supply
+        self._is_outdated, self._supply = False, None
+        if self._is_on and len(self._flying) <= MOST_IN_FLIGHT:
             try:
                 self._supply = _Supply(self._cluster, [self._flying[name] for name in sorted(self._flying)], now)
-            except Exception:  # noqa: BLE001  the plan meets the same defect, and reports it
+            except Exception as error:  # noqa: BLE001  until the supply changes, all pods are planned for
+                self._reporter.failed(Phase.PLAN, error, ())
                 return None
             if self._supply.offer != self._offer:
                 self._offer, self._of_pools, self._of_claims = self._supply.offer, {}, {}

@@ -4,10 +4,11 @@ A node that is ready early is held until ten seconds after the last one is ready
 and higher priorities may use it. Room on older nodes and the queue's limit are not held.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.nodes.batch_window import PlanBatch
@@ -16,7 +17,7 @@ from dra_scheduling.inventory import nominees_of
 from dra_scheduling.jobs.gang_nodes import NodeHold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
-from dra_scheduling.provisioning.gangs.waiting import gangs_of, pending_members
+from dra_scheduling.provisioning.gangs.waiting import gang_of, gangs_of, pending_members
 from dra_scheduling.provisioning.result import ProvisioningResult, unplaced
 from dra_scheduling.state.assignments import OutOfBudget, Refused
 
@@ -43,6 +44,13 @@ def with_whole_gangs(
                 batch.postpone(uid, until, refused)
                 del uids[uid]
     return tuple(uids)
+
+
+def halves(cluster: Cluster, pods: Sequence[Pod]) -> tuple[list[Pod], list[Pod]]:
+    """Return the pods in two parts that divide no gang. Of a single gang or pod, the second is empty."""
+    jobs = list(grouped_by(pods, lambda pod: gang.key if (gang := gang_of(cluster, pod)) else pod.key).values())
+    half = (len(jobs) + 1) // 2
+    return [pod for job in jobs[:half] for pod in job], [pod for job in jobs[half:] for pod in job]
 
 
 def with_stuck_gangs_refused(

@@ -50,7 +50,7 @@ class NodesAndVictims:
                 return False
             if not provisioner.has_given_up(refused, now):
                 return True
-        if not (may_need_both and provisioner.may_launch_for(job.pods)) or provisioner.unserved.includes(refused, now):
+        if not (may_need_both and provisioner.may_launch_for(job.pods)) or provisioner.unserved.proof_for(refused, now):
             return False
         if (end := self._arrival_end(job, found)) > now:
             self._retry(job.uid, end)
@@ -78,7 +78,7 @@ class NodesAndVictims:
             return
         is_gang = cluster.jobs.job_of(first.pod).is_gang
         may_need_both = is_gang or is_over_limit(first) or cluster.limits.would_exceed((first.pod,))
-        may_get_nodes = may_need_both and not self._provisioner.unserved.includes(first, now)
+        may_get_nodes = may_need_both and not self._provisioner.unserved.proof_for(first, now)
         if may_get_nodes and self._provisioner.has_given_up(first, now):
             self._jobs.append(refused)
 

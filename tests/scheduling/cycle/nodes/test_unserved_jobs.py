@@ -7,21 +7,27 @@ from msgspec.structs import replace
 
 from dra_builders.karpenter import their_pool
 from dra_builders.shorthand import Json
+from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_loop.loop import Loop
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.nodes import exhausted_supply
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.nodes.exhausted_supply import EXPIRY_SECONDS, ExhaustedSupply
 from dra_scheduling.cycle.nodes.provisioner import REPLAN_SECONDS
+from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod
 from dra_scheduling.nodeclaims.launch_failures import FIRST_PAUSE
 from dra_scheduling.provisioning import plan
+from dra_scheduling.provisioning.hosts.new_hosts import NewHosts
 from dra_scheduling.provisioning.who_provisions import WAITING_FOR_NODE, reason_beside_karpenter
 
 PLANS = PlanSettings(minds_karpenter=True)
@@ -56,11 +62,11 @@ each_pool = pytest.mark.parametrize("supply", [supply for supply, _ in USELESS.v
 class World(Loop):
     """A full node. The API server stores the NodeClaims, and binds the pods."""
 
-    def __init__(self, supply: Json) -> None:
+    def __init__(self, supply: Json, settings: SchedulerSettings = SETTINGS) -> None:
         self.attempts: list[str] = []
         self.plans = 0
         self.told, self.with_node, self.started, self.promised = {}, [], [], []
-        super().__init__(objects_of(FULL | supply), SETTINGS)
+        super().__init__(objects_of(FULL | supply), settings)
 
     def allocating(self, pod: Pod) -> None:
         self.attempts.append(pod.metadata.name)
@@ -184,6 +190,103 @@ def test_all_jobs_of_a_set_are_in_the_next_plan_when(supply: Json, change, is_re
     world.run(PLANS.idle_seconds)
 
     assert (sorted(world.with_node), world.plans) == (WAITING, 1)
+
+
+def with_a_daemons_own_claim() -> tuple[World, Callable[[], object]]:
+    world = World({"pools": {"ours": {}}, "types": {"gpus": GPUS}, "daemons": {"agent": {"claims": ["all"]}}})
+    (claim,) = objects({"pools": {}, "claims": {"all": [{"name": "r", "count": 8}]}})
+    world.put(claim := replace(claim, metadata=replace(claim.metadata, namespace="kube-system")))
+    return world, lambda: world.remove(claim)
+
+
+def with_a_daemon_that_needs_admin_access() -> tuple[World, Callable[[], object]]:
+    wants = [{"name": "r", "count": 8}, {"name": "monitor", "class": "b", "admin": True}]
+    world = World({"pools": {"ours": {}}, "types": {"gpus": {"devices": {"a": 8, "b": 1}}}})
+    world.add({"namespaces": {"kube-system": {"admin": True}}, "daemons": {"agent": {"wants": wants}}})
+    return world, lambda: world.add({"namespaces": {"kube-system": {}}})
+
+
+@pytest.mark.parametrize("rest", [0, SAFETY_NET - 1, 10 * SAFETY_NET], ids=["at once", "before a net", "at rest"])
+@pytest.mark.parametrize("build", [with_a_daemons_own_claim, with_a_daemon_that_needs_admin_access])
+def test_a_change_that_the_revision_misses_keeps_jobs_waiting_only_for_minutes(build, rest: float) -> None:
+    world, change = build()
+    world.submit().add({"namespaces": {"other": {}}})
+    assert world.run(rest).with_node == []
+
+    change()
+
+    assert sorted(world.run(EXPIRY_SECONDS + SAFETY_NET + PLANS.max_seconds).with_node) == WAITING
+
+
+def test_all_jobs_of_a_set_learn_what_a_provider_says_later_of_a_failed_launch() -> None:
+    world = World({"pools": {"ours": {}}, "types": {"gpus": GPUS | {"zones": ["z1"]}}})
+    offering = {"type": "gpus", "zone": "z1", CAPACITY_TYPE_LABEL: "on-demand"}
+    (claim,) = objects({"pools": {}, "nodeclaims": {"failed": {"pool": "ours", "is": offering}}})
+
+    def fail(reason: str) -> None:
+        conditions = (Condition(type="Launched", status="False", reason=reason),)
+        world.put(replace(claim, status=replace(claim.status, conditions=conditions)))
+
+    fail("First")
+    assert "First" in world.submit().run(10 * SAFETY_NET).told["w-5"].message
+
+    fail("Second")
+    world.run(EXPIRY_SECONDS + SAFETY_NET)
+
+    assert [name for name in WAITING if "Second" in world.told[name].message] == WAITING
+
+
+@each_pool
+def test_the_expiry_of_the_proofs_costs_a_set_one_attempt_and_then_the_loop_rests(supply: Json) -> None:
+    world = World(supply).submit().at_rest()
+    before = {name: told.message for name, told in world.told.items()}
+
+    world.run(10 * SAFETY_NET)
+
+    assert (world.attempts, world.plans, world.scheduler.next_time()) == (["w-0"], 0, None)
+    assert {name: told.message for name, told in world.told.items()} == before
+
+
+def test_a_resumed_loop_lets_the_proofs_expire_at_the_same_time() -> None:
+    world = World(SOLD_OUT).submit().at_rest()
+
+    assert world.heir().scheduler.next_time() == world.scheduler.next_time() is not None
+
+
+def test_a_refusal_asks_for_its_proof_once() -> None:
+    world = World(AT_LIMIT)
+
+    assert calls_to(lambda: world.submit(["w"]), ExhaustedSupply.refusals) == [1]
+
+
+def test_without_nodepools_no_change_reaches_the_proofs() -> None:
+    world = World({"pools": {}})
+
+    def change() -> None:
+        world.submit().api.delete(world.find(Pod, "r-0"))
+
+    assert calls_to(change, ExhaustedSupply.changed, ExhaustedSupply.start_expiry) == [0, 0]
+
+
+def test_the_settings_of_an_earlier_release_prove_nothing() -> None:
+    world = World({"pools": {}}, replace(SETTINGS, plan=replace(PLANS, skips_unserved=False))).submit()
+
+    world.add(SOLD_OUT)
+
+    assert calls_to(world.at_rest, NewHosts.__init__) == [1], "only the plan asks the NodePools"
+    assert (world.plans, world.scheduler.state.provision.proofs_expire) == (1, None)
+
+
+@pytest.mark.parametrize(("broken", "pods"), [("ReservedCapacity", [0]), ("NewHosts", [1] * len(WAITING))])
+def test_a_defect_in_a_proof_is_reported_and_the_pods_are_planned_for(monkeypatch, broken: str, pods) -> None:
+    world, reported = World({"pools": {"ours": {}}, "types": {"gpus": GPUS}}), []
+    world.failed = lambda _phase, _error, named: reported.append(len(named))
+    monkeypatch.setattr(exhausted_supply, broken, None)
+
+    world.submit()
+
+    assert reported == pods
+    assert sorted(world.at_rest().with_node) == WAITING
 
 
 def test_all_jobs_of_a_set_are_in_the_next_plan_when_a_back_off_is_over() -> None:
