@@ -84,6 +84,11 @@ class TwoWays:
         names = () if state.has_separate_devices else (name for name in migrating if name not in state.offered)
         return {name: pools for name in names if (pools := self.pools_for(name, state.place))}
 
+    def changing_on(self, state: NodeState) -> set[str]:
+        """Return the resources whose new way awaits the end of the old one's pods. A restarting plugin has none."""
+        names = () if state.has_separate_devices else state.migrating
+        return {name for name in names if name in state.offered or self.pools_for(name, state.place)}
+
     def follow_node(self, name: str) -> None:
         """Take over a node that has come, changed or gone."""
         state = self.nodes.get(name)

@@ -5,8 +5,11 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.held_places import charge_for, is_usable, place_hold
+from dra_scheduling.cluster.held_places import charge_for, is_usable, only_devices, place_hold
+from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
+from dra_scheduling.gangs.lost_places import has_bad_device, has_tainted_device
 from dra_scheduling.gangs.stand_ins import active_members
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN
@@ -46,7 +49,7 @@ def hold_for(cluster: Cluster, place: Assignment) -> Hold:
 def needed_holds(cluster: Cluster, job: Job, holds: Sequence[Hold]) -> list[Hold] | None:
     """Return the holds that complete the job's whole minimum; None if all of them together do not.
 
-    So it is when the leader has lost its place or a held node is gone. A part of a minimum is worth no holds.
+    So it is when the leader has lost its place or a held place is of no use. A part of a minimum is worth no holds.
     """
     jobs, placements, root = cluster.jobs, cluster.placements, cluster.jobs.with_later(job).root
     members = active_members(cluster, job)
@@ -61,11 +64,27 @@ def needed_holds(cluster: Cluster, job: Job, holds: Sequence[Hold]) -> list[Hold
     needed: list[Hold] = []
     for hold in holds:
         is_lacking = counts[hold.subgroup] < minimum.get(hold.subgroup, 0)
-        if is_lacking and hold.pod and is_usable(cluster, hold.node, hold.pod):
+        if is_lacking and _is_of_use(cluster, hold):
             counts[hold.subgroup] += 1
             needed.append(hold)
     is_stopped = job.manager and job.fault is not None
     return needed if members and not is_stopped and root.is_satisfied(counts) else None
+
+
+def _is_of_use(cluster: Cluster, hold: Hold) -> bool:
+    """Whether the node takes the pod, and its devices are neither tainted nor changing between a plugin and DRA."""
+    if hold.pod is None or not is_usable(cluster, hold.node, hold.pod) or has_tainted_device(cluster, hold):
+        return False
+    changing = cluster.two_ways.changing_on(cluster.nodes[hold.node])
+    return not changing or extended_names(pod_requests(hold.pod)).isdisjoint(changing)
+
+
+def lacks_devices(cluster: Cluster, hold: Hold) -> bool:
+    """Whether the node no longer offers what a needed hold has taken. So it is for a while when kubelet restarts."""
+    names, state = extended_names(pod_requests(hold.pod)) if hold.pod else (), cluster.nodes[hold.node]
+    of_dra = bool(only_devices(hold.allocations.values()).devices.results)
+    is_short = any(state.free[name] < 0 if name in state.offered else not of_dra for name in names)
+    return is_short or has_bad_device(cluster, hold)
 
 
 def _is_in_use(cluster: Cluster, key: ObjectKey) -> bool:

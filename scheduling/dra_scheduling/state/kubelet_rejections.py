@@ -20,6 +20,7 @@ from dra_scheduling.basics.mappings import exchange, grouped, move_member
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bind_faults import BindFault
+from dra_scheduling.model.metadata.later_controller import controller_in
 from dra_scheduling.model.pods import ADMISSION_ERROR, OUT_OF, Pod
 from dra_scheduling.state.cluster_clock import ClockReader, ClusterClock
 from dra_scheduling.state.node_state import charge_of
@@ -115,7 +116,7 @@ class KubeletRejections(ClockReader):
     def latest(self, pod: Pod) -> dict[str, float]:
         """Return by node when it has last rejected a pod of the same controller, if that was lately."""
         self._update()
-        if not self._latest or pod.metadata.controller is None:
+        if not self._latest or not controller_in(pod.metadata):
             return {}
         (own,) = _concerned(pod, ())
         times = ((node, some[own]) for node, some in self._latest.items() if own in some)
@@ -164,9 +165,9 @@ class KubeletRejections(ClockReader):
 
 def _concerned(pod: Pod, resources: Iterable[str]) -> tuple[Concerned, ...]:
     """Controllers count by name, since a JobSet makes its Jobs anew. Pods without one count together."""
-    namespace, owner = pod.metadata.namespace, pod.metadata.controller
+    namespace = pod.metadata.namespace
     of_resources = (Concerned(where, resource=name) for name in resources for where in dict.fromkeys((namespace, "")))
-    return Concerned(namespace, f"{owner.kind}/{owner.name}" if owner else ""), *of_resources
+    return Concerned(namespace, controller_in(pod.metadata)), *of_resources
 
 
 def _asked_by(pod: Pod) -> tuple[Concerned, ...]:

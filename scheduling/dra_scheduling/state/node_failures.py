@@ -21,6 +21,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bind_faults import BindFault
 from dra_scheduling.model.ids import DeviceID, ObjectKey
+from dra_scheduling.model.metadata.later_controller import controller_in
 from dra_scheduling.model.pods import ADMISSION_ERROR, Pod
 from dra_scheduling.state.cluster_clock import ClusterClock
 from dra_scheduling.state.failed_binds import MOST_REMEMBERED, FailedBind, FailedBinds
@@ -179,5 +180,5 @@ def _lone_job(pod: Pod) -> str:
 
 def controller_name(pod: Pod) -> str:
     """Return the `controller` of the pod's failed binds, empty if it has none. A JobSet makes its Jobs anew."""
-    owner = pod.metadata.controller
-    return "" if owner is None else f"pods of {owner.kind} {pod.metadata.namespace}/{owner.name}"
+    kind, _, name = controller_in(pod.metadata).partition("/")
+    return f"pods of {kind} {pod.metadata.namespace}/{name}" if kind else ""

@@ -67,6 +67,8 @@ def _may_be_in_node_group(node: Node) -> bool:
 
 def may_have_autoscaler(cluster: Cluster, mode: AutoscalerMode) -> bool:
     """Whether any leader could start alone."""
+    if mode is AutoscalerMode.IGNORE:
+        return False
     is_possible = mode is AutoscalerMode.ASSUME or cluster.has_machines
     return is_possible or bool(cluster.inventory.foreign.events or karpenter_pools(cluster))
 

@@ -106,6 +106,10 @@ class DisaggregatedSets(family.WorkloadFamily):
         described = Description(exclusive_level=role.exclusive_level, layout=role.layout)
         return _SETS.later_pod(template, leader, own, described)
 
+    def later_controller(self, leader: Pod, leaf: str, description: Description) -> str:
+        """Return that of a worker in its role's LeaderWorkerSet."""
+        return _SETS.later_controller(leader, leaf, description)
+
 
 def first_gang(meta: ObjectMeta) -> tuple[OwnerReference, str] | None:
     """Return the DisaggregatedSet of a pod or LeaderWorkerSet, and the name of the gang for its slice and revision."""

@@ -301,6 +301,10 @@ class WorkloadFamily:
         """Return the template of a later member with what the controller and its webhooks add."""
         return template
 
+    def later_controller(self, leader: Pod, leaf: str, description: Description) -> str:  # noqa: ARG002 - a default
+        """Return the `Kind/name` of the controller that will create a later member; empty if that is not known."""
+        return ""
+
 
 def services(group: str, *kinds: str) -> dict[tuple[str, str], Lifetime]:
     """Return the `lifetimes` of kinds whose pods run until they are deleted."""

@@ -9,6 +9,7 @@ from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION, OwnerTe
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.podgroups import SubGroup, TopologyConstraint
 from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workload_specs import CustomWorkload, JobSetStartup, ReplicatedJob, ReplicatedJobsScheduling
 
 REPLICATED_JOB, JOB_INDEX = "jobset.sigs.k8s.io/replicatedjob-name", "jobset.sigs.k8s.io/job-index"
@@ -77,6 +78,13 @@ class JobSets(family.WorkloadFamily):
         """Return the JobSet."""
         name, uid = meta.labels.get(JOBSET_NAME), meta.labels.get(JOBSET_UID)
         return OwnerReference(f"{JOBSET.group}/{JOBSET.versions[0]}", JOBSET.kind, name, uid) if name and uid else None
+
+    def later_controller(self, leader: Pod, leaf: str, description: Description) -> str:  # noqa: ARG002 - the names say all
+        """Return the leaf's Job, which is named after the JobSet, its replicated job and its index."""
+        labels, owner = leader.metadata.labels, leader.metadata.controller or OwnerReference()
+        job_set = owner.name.removesuffix(f"-{labels.get(REPLICATED_JOB)}-{labels.get(JOB_INDEX)}")
+        part, _, index = leaf.rpartition("-replica-")
+        return f"Job/{job_set}-{part}-{index}"
 
 
 def _pods(job: ReplicatedJob) -> int:

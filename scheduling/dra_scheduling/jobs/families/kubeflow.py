@@ -12,6 +12,7 @@ from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import PodGroupSpec, SubGroup
 from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workload_specs import CustomWorkloadSpec, WorkloadPart
 
 REPLICA_TYPE, REPLICA_INDEX = "training.kubeflow.org/replica-type", "training.kubeflow.org/replica-index"
@@ -82,6 +83,11 @@ class Kubeflow(family.WorkloadFamily):
     def place_of_job(self, meta: ObjectMeta) -> MemberPlace | None:  # noqa: ARG002 - there is only one Job
         """Return the place of an MPIJob's launcher."""
         return MemberPlace(LAUNCHER, LAUNCHER)
+
+    def later_controller(self, leader: Pod, leaf: str, description: Description) -> str:  # noqa: ARG002 - there is only one Job
+        """Return the Job of an MPIJob's launcher. The MPIJob itself controls the workers."""
+        owner = leader.metadata.controller
+        return "" if owner is None else f"Job/{owner.name}-{LAUNCHER}"
 
 
 def _replica_specs(spec: CustomWorkloadSpec) -> Parts:

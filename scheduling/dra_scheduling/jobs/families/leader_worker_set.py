@@ -129,6 +129,10 @@ class LeaderWorkerSets(family.WorkloadFamily):
                 affinity = exclusively(affinity, key, labels[key], level)
         return MemberTemplate(replace(template.metadata, labels=labels), replace(template.spec, affinity=affinity))
 
+    def later_controller(self, leader: Pod, leaf: str, description: Description) -> str:  # noqa: ARG002 - one for all workers
+        """Return the StatefulSet of the workers, which has its leader's name."""
+        return f"StatefulSet/{leader.metadata.name}"
+
 
 def hashed_gang(meta: ObjectMeta) -> str:
     """Return the gang of a pod, or of its StatefulSet, if the group has a random key; else an empty string."""

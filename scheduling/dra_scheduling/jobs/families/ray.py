@@ -9,7 +9,7 @@ from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import SubGroup
 from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description
-from dra_scheduling.model.pods import Container, PodSpec, ResourceRequirements
+from dra_scheduling.model.pods import Container, Pod, PodSpec, ResourceRequirements
 from dra_scheduling.model.workload_specs import CustomWorkload, MemberTemplate, WorkloadPart
 from kube_cel.quantity import Quantity
 
@@ -94,6 +94,10 @@ class Ray(family.WorkloadFamily):
         replica = labels.get(REPLICA_INDEX, labels[REPLICA_NAME]) if REPLICA_NAME in labels else ""
         group = subgroup_name(labels.get(RAY_GROUP, ""))
         return MemberPlace(group, group, replica=replica)
+
+    def later_controller(self, leader: Pod, leaf: str, description: Description) -> str:  # noqa: ARG002 - there is only one Job
+        """Return the Job of the submitter, which has its RayJob's name."""
+        return next((f"Job/{one.helper_of}" for one in description.parts if one.helper_of), "")
 
     def replica(self, given: family.ReplicaInput) -> tuple[family.Replica, int]:
         """Return a worker with its other hosts. A RayService rolls out by a second cluster, which is the revision."""

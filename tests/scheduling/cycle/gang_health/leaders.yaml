@@ -63,6 +63,41 @@ a held node is lost:
     another node: {adds: {nodes: {n3: {gpus: 2}}}, held: {n3: 2}}
     workers: {creates: [llm-0-*], pods: {stranger: {}}, binds: 2 llm-0-*@n3}
 
+a held device is tainted:
+  world: {nodes: {n1: {gpus: 1, labels: {for: leader}}, n2: {gpus: 2}}}
+  workloads: {llm: {kind: lws, leader: {spec: {nodeSelector: {for: leader}}}}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@n1, held: {n2: 2}}
+    tainted: {adds: {devicetaints: {bad: {taint: 'bad:NoSchedule', pool: n2, device: g0}}}, held: {}}
+    another node: {adds: {nodes: {n3: {gpus: 1}}}, held: {n2: 1, n3: 1}}
+
+held devices that are missing stay held unless others are free:
+  world: {nodes: {n1: {gpus: 1, labels: {for: leader}}, n2: {gpus: 2}}}
+  workloads: {llm: {kind: lws, by: template, leader: {spec: {nodeSelector: {for: leader}}}}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@n1, held: {n2: 2}}
+    kubelet restarts: {removes: [ResourceSlice/n2], held: {n2: 2}}
+    the driver is back: {adds: {nodes: {n2: {gpus: 2}, n3: {gpus: 2}}}, held: {n2: 2}}
+    it fails: {removes: [ResourceSlice/n2], held: {n3: 2}}
+
+a held node's device plugin offers less:
+  world: {nodes: {n1: {has: {nvidia.com/gpu: 3}}}}
+  workloads: {llm: {kind: lws}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@n1, held: {n1: 2}}
+    kubelet restarts: {adds: {nodes: {n1: {has: {nvidia.com/gpu: 0}}}}, held: {n1: 2}}
+    the plugin is back: {adds: {nodes: {n1: {has: {nvidia.com/gpu: 3}}}}, held: {n1: 2}}
+    another node: {adds: {nodes: {n2: {has: {nvidia.com/gpu: 2}}}}, held: {n1: 2}}
+    two GPUs fail: {adds: {nodes: {n1: {has: {nvidia.com/gpu: 1}}}}, held: {n2: 2}}
+
+the workers go elsewhere when the node of their leader changes to DRA:
+  world: {nodes: {n1: {has: {nvidia.com/gpu: 3}}}}
+  workloads: {llm: {kind: lws}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@n1, held: {n1: 2}}
+    changed: {adds: {nodes: {n1: {gpus: 3}, n2: {gpus: 2}}}, seconds: 600, held: {n2: 2}}
+    workers: {creates: [llm-0-*], pods: {stranger: {}}, binds: 2 llm-0-*@n2, seconds: 600}
+
 workers that ask for more than their template hold nothing for long:
   world: {nodes: {n1: {gpus: 3}}}
   workloads: {llm: {kind: lws}}

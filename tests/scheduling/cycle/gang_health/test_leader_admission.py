@@ -28,6 +28,7 @@ from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, Obj
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
+from dra_scheduling.gangs.stand_ins import stand_ins_of
 from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.membership import is_relay
@@ -37,8 +38,10 @@ from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, LoneStart
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.namespaces import OPT_IN_LABEL, Namespace
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import ADMISSION_ERROR, OUT_OF, Pod
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.settings.table import AutoscalerMode
+from dra_scheduling.state.node_failures import controller_name
 from dra_scheduling.wire import read, write
 
 pytestmark = pytest.mark.slow
@@ -232,6 +235,93 @@ def test_a_scheduler_goes_on_from_a_snapshot_with_stand_ins():
     assert [one.pod.metadata.name for one in decisions.assignments] == ["llm-0"]
     assert decisions == first.decide(NOW + 5)
     assert list(second.cluster.holds) == list(first.cluster.holds) != []
+
+
+@pytest.mark.parametrize(
+    ("workload", "first", "later"),
+    [
+        ({"kind": "lws"}, "w-0", "w-0-1"),
+        ({"kind": "jobset", "jobs": {"a-b": {}, "c-d": {"after": "a-b"}}}, "w-a-b-*", "w-c-d-0-0"),
+        ({"kind": "mpi"}, "w-worker-*", "w-launcher"),
+        ({"kind": "rayjob"}, "w-*", "submitter-w"),
+        ({"kind": "disaggregated", "policy": "LeaderReady", "roles": {"a": {}, "b": {}}}, "?-0", "b-0-1"),
+    ],
+    ids=lambda one: one["kind"] if isinstance(one, dict) else "",
+)
+def test_a_stand_in_shares_the_failures_of_the_controller_that_will_create_its_pod(workload, first, later):
+    run = Run({"world": {}, "workloads": {"w": workload}})
+    run.change(StagedStep(creates=(first,)))
+    run.played.run_for(1)
+    cluster = run.played.cluster
+    pod = next(read(one) for one in run.to_come.values() if (one["kind"], one["metadata"]["name"]) == ("Pod", later))
+
+    assert controller_name(pod) in {
+        controller_name(one.pod) for job in cluster.jobs for one in stand_ins_of(cluster, job)
+    }
+
+
+def reject_on_n2(run, reason, owner):
+    for number in range(3):
+        pod = run.to_come["pod-llm-0-1"]
+        meta = {"name": f"rejected-{number}", "uid": f"rejected-{number}", "namespace": "default"}
+        meta |= {
+            "creationTimestamp": time_of(NOW),
+            "ownerReferences": pod["metadata"]["ownerReferences"] if owner else [],
+        }
+        rejected = merged(pod, {"spec": {"nodeName": "n2"}, "status": {"phase": "Failed", "reason": reason}})
+        run.played.api.put(read(rejected | {"metadata": meta}))
+
+
+def beside_n2():
+    nodes = {"n1": {"gpus": 1, "labels": {"for": "leader"}}, "n2": {"gpus": 2}, "n3": {"gpus": 4}}
+    llm = {"kind": "lws", "leader": {"spec": {"nodeSelector": {"for": "leader"}}}}
+    run = Run({"world": {"nodes": nodes}, "workloads": {"llm": llm}})
+    run.played.run_for(1)
+    return run
+
+
+@pytest.mark.parametrize(("owner", "node"), [(True, "n3"), (False, "n2")], ids=["earlier workers", "bare pods"])
+def test_no_room_is_held_on_a_node_that_keeps_rejecting_such_workers(owner, node):
+    run = beside_n2()
+    reject_on_n2(run, f"{OUT_OF}example.com/other", owner)
+
+    assert run.play(StagedStep(creates=("llm-0",), binds="llm-0@n1", held={node: 2})) == []
+
+
+def test_held_room_moves_when_its_node_begins_to_reject_pods():
+    run = beside_n2()
+    assert run.play(StagedStep(creates=("llm-0",), binds="llm-0@n1", held={"n2": 2})) == []
+    reject_on_n2(run, ADMISSION_ERROR, owner=False)
+
+    assert run.play(StagedStep(held={"n3": 2})) == []
+
+
+PLUGIN, DRIVER = {"has": {GPU_NAME: 3}}, {"gpus": 3}
+
+
+@pytest.mark.parametrize("mode", AutoscalerMode)
+@pytest.mark.parametrize(
+    ("before", "after", "evicted"),
+    [(PLUGIN, DRIVER, 1), (DRIVER, PLUGIN, 1), (PLUGIN, {}, 0)],
+    ids=["to DRA", "to a plugin", "the plugin only stops"],
+)
+def test_a_leader_that_keeps_its_workers_from_the_devices_of_its_node_is_evicted(before, after, evicted, mode):
+    run = Run({"world": {"nodes": {"n1": before}}, "workloads": {"w": {"kind": "lws"}}})
+    run.settings = replace(run.settings, autoscaler=mode)
+    run.restart()
+
+    def evicted_after(seconds, **step):
+        stamp = {"metadata": {"creationTimestamp": time_of(run.played.api.time)}}
+        run.change(StagedStep(admitted=stamp, **step))
+        run.played.run_for(seconds)
+        return len(run.played.evictions.done)
+
+    assert evicted_after(20, creates=("w-0",)) == 0
+    assert evicted_after(600, adds={"nodes": {"n1": after}}) == 0
+    assert evicted_after(50, creates=("w-0-*",)) == 0
+
+    assert evicted_after(40) == evicted
+    assert not any(one.spec.lone_start.retry_at for one in run.played.api.of(EvictionRecord))
 
 
 class OnMachine(Run):
