@@ -3,6 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
+from dra_cases.call_counts import calls_to
 from dra_cases.fleet import NOW, Fleet
 from dra_cases.fleet_steps import Api, bring_up
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -173,6 +174,12 @@ def test_a_merge_weighs_the_work_of_all_its_nodes(pods, count):
     decision, _ = decided(four_small_nodes(*pods))
 
     assert len(decision.claims if decision else ()) == count
+
+
+def test_a_merge_asks_no_queue_about_nodes_that_do_not_pay():
+    view, options = DisruptionView(four_small_nodes(*[{"hours": 30}] * 4).cluster), WhatIfOptions(now=NOW)
+
+    assert calls_to(lambda: next_decision(view, options, most=0), DisruptionView.lost_pod) == [0]
 
 
 @pytest.mark.parametrize("hours", [6, 20])
