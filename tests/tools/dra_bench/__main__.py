@@ -106,6 +106,7 @@ SECTIONS: Mapping[str, Section] = {
     "planning": Section(planning.measure, planning.table),
     "bursts": Section(bursts.measure, bursts.table, ("rows", "traces")),
     "disruption": Section(disruption.measure, disruption.table),
+    "merge": Section(partial(disruption.measure, worlds=(disruption.HALF_EMPTY,)), disruption.merge_table),
     "fleet-costs": Section(fleet_costs.measure, fleet_costs.table, ("size",)),
     "least-loss": Section(least_loss.measure, least_loss.table, ("size",)),
     "gate": Section(gate.measure, gate.table),

@@ -43,6 +43,7 @@ HALF_EMPTY_NODES = 500
 HALF_EMPTY_VARIANTS = 175
 REPLICAS = 20
 MOST_TURNS = 20
+MERGE_COLUMNS = ("nodes", "pods", "nodes in the merge", "search, CPU s", "longest turn of the removal, CPU s")
 
 
 class Asked(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -60,9 +61,9 @@ class Asked(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     peak_mib: float
 
 
-def measure(say: Say) -> list[Asked]:
-    """Measure every world, the median of several runs."""
-    return [_measure(world, say) for world in WORLDS]
+def measure(say: Say, worlds: Sequence[str] = WORLDS) -> list[Asked]:
+    """Measure these worlds, each the median of several runs."""
+    return [_measure(world, say) for world in worlds]
 
 
 def _measure(world: str, say: Say) -> Asked:
@@ -189,6 +190,15 @@ def table(results: Sequence[Asked]) -> Table:
         "peak MiB",
     )
     return Table(columns, tuple(map(_row, results)))
+
+
+def merge_table(results: Sequence[Asked]) -> Table:
+    """Return what the half-empty world shows of its merge."""
+    rows = (
+        (f"{HALF_EMPTY_NODES:,}", f"{one.pods:,}", f"{one.merged}", f"{one.decision:.2f}", f"{one.longest_turn:.2f}")
+        for one in results
+    )
+    return Table(MERGE_COLUMNS, tuple(rows))
 
 
 def _row(one: Asked) -> tuple[str, ...]:

@@ -7,6 +7,8 @@ from typing import NamedTuple
 from dra_bench import (
     backlog,
     backlog_mixes,
+    bursts,
+    disruption,
     fleet_costs,
     idle_weeks,
     least_loss,
@@ -192,7 +194,9 @@ TABLES: Mapping[str, Sequence[Column]] = {
     "decision-rates": (Column("work"), Column("size"), *_rounded("pods per CPU second")),
     "growth": (Column("decision", DECISIONS.__getitem__), *_rounded("CPU ms, 400 nodes"), Column("growth")),
     "small-pods": (Column("search", SEARCHES.__getitem__, "during a search for"), *_rounded("median, ms", "p99, ms")),
+    "bursts": tuple(map(Column, bursts.COLUMNS)),
     "fleet-costs": tuple(map(Column, fleet_costs.COLUMNS)),
+    "merge": (*map(Column, disruption.MERGE_COLUMNS[:3]), *_rounded(*disruption.MERGE_COLUMNS[3:])),
 }
 """By the name of the measured table, in the order of the page."""
 
