@@ -3,8 +3,11 @@
 import pytest
 
 from dra_histories.checker import events as ev
+from dra_histories.checker.cards import DRA, PLUGIN, WAYS, in_way
 from dra_histories.failures import judged
+from dra_histories.mixed_plans import plan_of
 from dra_histories.plans import Plan, Step, Wish
+from dra_histories.two_way_plans import SWITCH
 
 
 def plan(gpus, wishes, *steps, queues=()):
@@ -254,3 +257,16 @@ def test_a_leader_gets_its_workers_although_a_rollout_has_begun_while_it_started
 
     assert found == []
     assert min(time for time, one in history if isinstance(one, ev.Bound) and one.pod == "serve-0-1") == 100
+
+
+def test_a_leader_starts_anew_when_its_only_node_has_changed_to_dra():
+    service = Wish("serve", "LWS", size=2, is_staged=True, warm_up=100)
+    known = plan([4], [service], Step(1, SWITCH, "n0", WAYS.index(DRA)))
+    history, found = judged(known._replace(nodes=(in_way(known.nodes[0], PLUGIN),)))
+
+    assert found == []
+    assert [one.pod for _, one in history if isinstance(one, ev.Bound)] == ["serve-0", "serve-0", "serve-0-1"]
+
+
+def test_the_gpus_that_another_scheduler_has_won_are_no_room_that_would_spare_a_victim():
+    assert judged(plan_of(13_001_263))[1] == []

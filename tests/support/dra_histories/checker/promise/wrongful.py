@@ -246,6 +246,14 @@ class Wrongs:
         ]
 
 
+def _of_other_schedulers(books: Books) -> Iterator[tuple[str, float]]:
+    """Yield the nodes and GPUs that other schedulers have given out, and that no bound pod of the books has."""
+    # The scheduler may know of such a decision, from a claim or a nomination.
+    yield from ((one.assumed_on, one.made.gpus) for one in books.pods.values() if one.assumed_on and not one.node)
+    # The winner of a collision keeps the GPUs after our pod is gone.
+    yield from ((one.node, one.made.gpus) for one in books.colliding if books.pods.get(one.made.pod) is not one)
+
+
 class Decision:
     """The victims of one job."""
 
@@ -454,9 +462,8 @@ class Decision:
         ask = self._ask._replace(sizes=sizes, most=tuple(one for one in left if one[0]))
         room = Room(books, ask, self._own, closed, self._others)
         room.open([one.name for one in books.all_nodes() if one.name not in books.nodes][:machines])
-        for pod in (one for one in books.pods.values() if one.assumed_on and not one.node):
-            # The scheduler may know of the other scheduler's decision, from a claim or a nomination.
-            room.keep(pod.assumed_on, pod.made.gpus)
+        for node, amount in _of_other_schedulers(books):
+            room.keep(node, amount)
         for pod in self._displaced_by_others():
             room.keep(pod.nomination[1], max(pod.made.gpus - self._promised_to_others(pod.nomination[1]), 0))
         for node in () if self.is_within_quota else promised & reserved.keys():
