@@ -47,6 +47,17 @@ a replica that is created anew keeps its room while a stranger waits:
     the new leader: {creates: [llm-0], binds: llm-0@*, seconds: 200, held: {n1: 2}, charged: {default-queue: 3}}
     the new workers: {creates: [llm-0-*], binds: 2 llm-0-*, held: {}}
 
+a replica keeps its room while its new leader waits behind a gate for the last old worker:
+  world: {nodes: {n1: {gpus: 3}}}
+  workloads: {llm: {kind: lws, policy: LeaderCreated}}
+  steps:
+    all: {creates: [llm-*], binds: 3 llm-*}
+    a stranger: {pods: {stranger: {}}}
+    two are gone: {removes: [Pod/llm-0, Pod/llm-0-1], seconds: 5}
+    gated: {creates: [llm-0], admitted: {spec: {schedulingGates: [{name: group-replacement}]}}, seconds: 5, binds: ''}
+    the last is gone: {removes: [Pod/llm-0-2], seconds: 5, binds: ''}
+    the gate is lifted: {creates: [llm-*], binds: 3 llm-*}
+
 a held node is cordoned:
   world: {nodes: {n1: {gpus: 1, labels: {for: leader}}, n2: {gpus: 2}, n3: {gpus: 4}}}
   workloads: {llm: {kind: lws, leader: {spec: {nodeSelector: {for: leader}}}}}
