@@ -8,9 +8,10 @@ when its answer expires or gets a 401. If it fails, `dra` exits with 2 and a sta
 operator logs the error and keeps trying. Impersonation, `tls-server-name` and `proxy-url` (http, https or socks5) work
 as in kubectl.
 
-The official `kubernetes` package merges and saves kubeconfigs, and finds a pod's service account. The rest of its
-loader (read in 37.0.2) does not do what kubectl does:
+The official `kubernetes` package finds a pod's service account. Importing it would add a sixth to a short command, and
+its loader of kubeconfigs (read in 37.0.2) does not do what kubectl does:
 
+- It refuses an empty file, and takes the last current context of several files.
 - It waits for an exec plugin without limit, ignores `interactiveMode` and `installHint`, runs the plugin in another
   folder, and passes on the path of an authority instead of its content.
 - It only logs a plugin's failure, and sends the request without credentials. It never renews a certificate, and writes

@@ -4,24 +4,18 @@ import os
 from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 import yaml
-from kubernetes.client import Configuration
-from kubernetes.config import ConfigException
-from kubernetes.config.incluster_config import SERVICE_TOKEN_FILENAME, InClusterConfigLoader
-from kubernetes.config.kube_config import ConfigNode, KubeConfigMerger
 from msgspec.structs import replace
 
 from dra_access.entries import ClusterEntry, Context, UserEntry
 from dra_access.errors import NoAccessError
 
-ACCOUNT = Path(SERVICE_TOKEN_FILENAME).parent
+ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 DEFAULT_FILE = "~/.kube/config"
 UNUSABLE = "the kubeconfig cannot be used"
-# Only where kubelet gave no address: the name needs cluster DNS, whose pods may be waiting for a node.
-BY_NAME = {"KUBERNETES_SERVICE_HOST": "kubernetes.default.svc", "KUBERNETES_SERVICE_PORT": "443"}
 
 
 class _Names(msgspec.Struct):
@@ -30,34 +24,44 @@ class _Names(msgspec.Struct):
     namespace: str = ""
 
 
-class _Merged(KubeConfigMerger):
-    """The official merger with client-go's rules: a file may be empty, and the first current context counts."""
+class _Entry(NamedTuple):
+    """A named cluster, user or context, and the file that it stands in."""
+
+    value: dict[str, Any]
+    path: str
+
+
+class _Merged:
+    """Kubeconfigs by client-go's rules: a file may be missing or empty, and the first that says a thing counts."""
 
     def __init__(self, paths: Sequence[str]) -> None:
-        super().__init__("")  # type: ignore[no-untyped-call]
+        self.files: dict[str, dict[str, Any]] = {}
+        self._entries: dict[tuple[str, object], _Entry] = {}
         for path in dict.fromkeys(paths):
             self._add(path)
 
     @property
     def current(self) -> str:
-        return next((str(name) for file in self.config_files.values() if (name := file.get("current-context"))), "")
+        return next((str(name) for file in self.files.values() if (name := file.get("current-context"))), "")
 
-    def entry(self, kind: str, name: str) -> ConfigNode:
-        merged: Any = self.config_merged
-        for node in merged.value[f"{kind}s"] if merged is not None else ():
-            if node.value.get("name") == name:
-                return node  # type: ignore[no-any-return]
-        raise NoAccessError(f"there is no entry {name!r} among the {kind}s of {self.source}")
+    def entry(self, kind: str, name: str) -> _Entry:
+        if (kind, name) not in self._entries:
+            raise NoAccessError(f"there is no entry {name!r} among the {kind}s of {self.source}")
+        return self._entries[kind, name]
 
     @property
     def source(self) -> str:
-        return os.pathsep.join(self.config_files) or "the kubeconfig"
+        return os.pathsep.join(self.files) or "the kubeconfig"
 
     def _add(self, path: str) -> None:
         # The texts of these errors quote the file, secrets included.
         try:
-            self.load_config(path)  # type: ignore[no-untyped-call]
-        except FileNotFoundError, ConfigException:
+            if (file := yaml.safe_load(Path(path).read_text())) is None:
+                return
+            for kind in ("cluster", "context", "user"):
+                for value in file.get(f"{kind}s") or ():
+                    self._entries.setdefault((kind, value.get("name")), _Entry(value, path))
+        except FileNotFoundError:
             return
         except OSError as error:
             raise NoAccessError(f"{UNUSABLE}: {path}: {error.strerror}") from None
@@ -66,6 +70,7 @@ class _Merged(KubeConfigMerger):
             raise NoAccessError(f"{UNUSABLE}: {path}: {line}expected YAML") from None
         except yaml.YAMLError, AttributeError, LookupError, TypeError, ValueError, RecursionError:
             raise NoAccessError(f"{UNUSABLE}: {path}: expected lists of named clusters, users and contexts") from None
+        self.files[path] = file
 
 
 def find_context(kubeconfig: str | None, context: str | None, *, prefer_pod: bool = False) -> Context:
@@ -84,7 +89,7 @@ def find_context(kubeconfig: str | None, context: str | None, *, prefer_pod: boo
         return _context(merged, context or merged.current)
     if in_pod:
         return service_account()
-    if merged.config_files:
+    if merged.files:
         raise NoAccessError(f"{UNUSABLE}: {merged.source} has no current-context; name one with --context")
     if named:
         raise NoAccessError(f"{UNUSABLE}: {os.pathsep.join(named)} is missing or empty")
@@ -98,26 +103,14 @@ def read_again(context: Context) -> Context:
 
 def service_account() -> Context:
     """Return the context of the pod that this process runs in. Raises `NoAccessError`."""
-    token, authority, namespace = (ACCOUNT / name for name in ("token", "ca.crt", "namespace"))
-    address = {name: os.environ.get(name, "") for name in BY_NAME}
-    found = Configuration()
-    try:
-        loader: Any = InClusterConfigLoader
-        loader(str(token), str(authority), environ=address if all(address.values()) else BY_NAME).load_and_set(found)
-        own = os.environ.get("POD_NAMESPACE") or (namespace.read_text().strip() if namespace.exists() else "")
-    except (ConfigException, OSError) as error:
-        raise NoAccessError(f"the service account of the pod cannot be used: {error}") from None
-    cluster = ClusterEntry(server=found.host, certificate_authority=str(authority))
-    user = UserEntry(token_file=str(token))
-    return Context(cluster=cluster, user=user, namespace=own, source="the pod's service account")
+    from dra_access.pod_accounts import account_in  # noqa: PLC0415  a kubeconfig needs no `kubernetes`
+
+    return account_in(ACCOUNT)
 
 
 def _context(merged: _Merged, name: str) -> Context:
-    try:
-        names = _read(merged.entry("context", name), "context", _Names)
-        place = merged.entry("cluster", names.cluster)
-    except AttributeError, TypeError:
-        raise NoAccessError(f"{UNUSABLE}: {merged.source}: expected lists of named entries") from None
+    names = _read(merged.entry("context", name), "context", _Names)
+    place = merged.entry("cluster", names.cluster)
     cluster = _anchored(_read(place, "cluster", ClusterEntry), place, "certificate_authority")
     has_authority = cluster.certificate_authority or cluster.certificate_authority_data
     if has_authority and cluster.insecure_skip_tls_verify and not cluster.server.lower().startswith("http://"):
@@ -126,7 +119,7 @@ def _context(merged: _Merged, name: str) -> Context:
     found = Context(cluster=cluster, user=UserEntry(), name=name, namespace=names.namespace, source=merged.source)
     try:
         node = merged.entry("user", names.user)
-    except NoAccessError, AttributeError:
+    except NoAccessError:
         # kubectl asks without credentials, as through `kubectl proxy`.
         return found
     user = _anchored(_read(node, "user", UserEntry), node, "token_file", "client_certificate", "client_key")
@@ -135,7 +128,7 @@ def _context(merged: _Merged, name: str) -> Context:
     return replace(found, user=user, save=partial(_save, node.path, names.user))
 
 
-def _read[T](node: ConfigNode, kind: str, shape: type[T]) -> T:
+def _read[T](node: _Entry, kind: str, shape: type[T]) -> T:
     try:
         return msgspec.convert(_without_nulls(node.value.get(kind) or {}), shape)
     except msgspec.ValidationError as error:
@@ -148,7 +141,7 @@ def _without_nulls(value: object) -> object:
     return [_without_nulls(inner) for inner in value] if isinstance(value, list) else value
 
 
-def _anchored[S: msgspec.Struct](entry: S, node: ConfigNode, *fields: str) -> S:
+def _anchored[S: msgspec.Struct](entry: S, node: _Entry, *fields: str) -> S:
     """Return the entry with its paths taken from the folder of the file that it stands in."""
     folder = Path(node.path).parent
     return replace(entry, **{name: str(folder / path) for name in fields if (path := getattr(entry, name))})
@@ -158,4 +151,4 @@ def _save(path: str, user: str, renewed: Mapping[str, str]) -> None:
     """Write a provider's renewed tokens into the file as it is now. Raises `OSError` or `NoAccessError`."""
     merged = _Merged([path])
     merged.entry("user", user).value["user"]["auth-provider"]["config"].update(renewed)
-    merged.save_config(path)  # type: ignore[no-untyped-call]
+    Path(path).write_text(yaml.safe_dump(merged.files[path]))

@@ -17,6 +17,7 @@ from kube_cel import tree
 from kube_cel.errors import CompileError
 from kube_cel.literals import read_bytes, read_double, read_int, read_string, read_uint
 from kube_cel.macros import call, expand, ident, literal
+from kube_cel.parser_tables import lalr_parser, stored_tables
 from kube_cel.tree import Call, Entry, Ident, ListLiteral, MapLiteral, Select, SourceError, SyntaxNode, depth_over
 
 DIALECT = r"""
@@ -109,14 +110,7 @@ def _syntax_error(problem: UnexpectedInput, source: str) -> CompileError:
 
 @lru_cache(maxsize=1)
 def _parser() -> Lark:
-    return Lark(
-        grammar_text(),
-        parser="lalr",
-        start="expr",
-        maybe_placeholders=False,
-        keep_all_tokens=True,
-        transformer=_Builder(),
-    )
+    return lalr_parser(grammar_text(), _Builder(), stored_tables())
 
 
 class _Builder(Transformer[Token, SyntaxNode]):

@@ -9,13 +9,11 @@ from dataclasses import dataclass, field
 from http import HTTPStatus
 from pathlib import Path
 
-import aiohttp
 import msgspec
 from yarl import URL
 
 from dra_access.errors import NoAccessError
 from dra_access.proxies import Proxy, proxy_for
-from dra_access.socks_connector import SocksConnector
 from dra_access.tls import tls_context
 
 WINDOW = "$window"
@@ -150,19 +148,24 @@ class PrometheusServer:
 
         Raises `PrometheusError`, as may reading them.
         """
+        from dra_access.gpu_use.fetching import NoReplyError, fetch  # noqa: PLC0415  settings need no aiohttp
+
         base, headers, proxy = prometheus_url(self.url), self._headers(), self._proxy()
         query = self.query.replace(WINDOW, f"{2 * step}s")
         # Google's service refuses any other parameter. Thanos needs none, since it warns of a partial reply.
         asked = {"query": query, "start": first, "end": last, "step": step}
         url = (base / "api/v1/query_range").with_query(base.query).update_query({k: str(v) for k, v in asked.items()})
         try:
-            status, body = await self._get(url, headers, proxy)
+            status, body = await fetch(
+                url, headers, proxy, trust=self._trust(), seconds=self.timeout_seconds, most=self.most_bytes
+            )
         except TimeoutError:
             raise PrometheusError("slow", f"{self.name} did not answer within {self.timeout_seconds:g} s") from None
-        except (aiohttp.ClientError, OSError, ValueError) as error:
-            # Their own texts may quote the URL or the reply.
+        except NoReplyError as error:
             way = f" through the proxy {proxy.url}" if proxy else ""
-            raise PrometheusError("unreachable", f"{self.name} cannot be read{way}: {_cause(error)}") from None
+            raise PrometheusError("unreachable", f"{self.name} cannot be read{way}: {error}") from None
+        if len(body) > self.most_bytes:
+            raise self._too_large(f"{self.most_bytes:,} bytes")
         # A proxy's error page may echo the request as it was sent.
         login = b64encode(f"{base.user or ''}:{base.password}".encode("latin-1", "replace")) if base.password else b""
         sent = (login.decode(), *(one.partition("=")[2] for one in base.raw_query_string.split("&")))
@@ -190,24 +193,6 @@ class PrometheusServer:
             return tls_context(_content(self.ca_file) or b"\n") if self.ca_file else True
         except NoAccessError:
             raise PrometheusError("settings", f"{self.ca_file}: expected a certificate in PEM") from None
-
-    async def _get(self, url: URL, headers: Mapping[str, str], proxy: Proxy | None) -> tuple[int, bytearray]:
-        if any(name.lower() == "authorization" for name in headers):
-            url = url.with_user(None)
-        body, trust = bytearray(), self._trust()
-        connector = SocksConnector(proxy, 1) if proxy and proxy.is_socks else None
-        via, login = (proxy.url, proxy.headers) if proxy and not proxy.is_socks else (None, {})
-        # Inside a tunnel, the proxy's login would reach the server.
-        headers = {**headers, **login} if url.scheme == "http" else headers
-        async with (
-            aiohttp.ClientSession(connector=connector, timeout=aiohttp.ClientTimeout(self.timeout_seconds)) as session,
-            session.get(url, headers=headers, ssl=trust, allow_redirects=False, proxy=via, proxy_headers=login) as sent,
-        ):
-            async for chunk in sent.content.iter_chunked(2**16):
-                body += chunk
-                if len(body) > self.most_bytes:
-                    raise self._too_large(f"{self.most_bytes:,} bytes")
-            return sent.status, body
 
     def _decoded(self, status: int, body: bytearray, secrets: Sequence[str]) -> Iterable[GpuSeries]:
         # A series is an object with one for its labels.
@@ -254,18 +239,6 @@ def _content(path: str) -> bytes:
     except OSError as error:
         # Not the path: it may be a token that was given in its place.
         raise PrometheusError("settings", f"the token or CA file for Prometheus: {error.strerror}") from None
-
-
-def _cause(error: Exception) -> str:
-    if isinstance(error, aiohttp.ClientConnectorCertificateError):
-        return f"its certificate is not trusted ({getattr(error.certificate_error, 'verify_message', '')})"
-    if isinstance(error, aiohttp.ClientSSLError):
-        return "the TLS handshake failed"
-    if isinstance(error, aiohttp.ClientHttpProxyError):
-        return f"it answered with HTTP {error.status}"
-    if isinstance(error, OSError) and error.errno:
-        return os.strerror(error.errno) if error.errno > 0 else "its name is not known"
-    return f"the reply broke off or is no HTTP ({type(error).__name__})"
 
 
 def _advice(status: int) -> str:

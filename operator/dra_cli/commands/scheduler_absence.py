@@ -1,6 +1,5 @@
 """Whether a live cluster has no scheduler, by the Leases and Deployments that `dra doctor` reads."""
 
-import asyncio
 import time
 from contextlib import suppress
 from typing import TYPE_CHECKING
@@ -37,5 +36,5 @@ def _may_run(live: LiveCluster, shard: str) -> bool:
     from dra_cli.sources.leases import has_scheduler  # noqa: PLC0415  files need no HTTP client
 
     with suppress(ApiError, SettingsError):
-        return asyncio.run(has_scheduler(live, shard))
+        return has_scheduler(live, shard)
     return True

@@ -13,8 +13,18 @@ from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
+from dra_scheduling.model.workloads import (
+    BatchJob,
+    DaemonSet,
+    Deployment,
+    ReplicaSet,
+    ReplicationController,
+    StatefulSet,
+)
 from dra_scheduling.wire import KubernetesObject, key_of
 
+CONTROLLERS = (BatchJob, DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet)
+"""The kinds that the scheduler reads and that also create pods."""
 FILE_SETTINGS = simulated_settings()
 
 

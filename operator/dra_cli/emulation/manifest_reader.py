@@ -9,7 +9,7 @@ from functools import cached_property
 from dra_cli.emulation.absent_owners import absent_owners
 from dra_cli.emulation.admission import HOSTNAME, Policies, registered_node
 from dra_cli.emulation.gang_labels import is_custom_workload
-from dra_cli.emulation.loaded_manifests import ManifestSubject, UnknownField, subject_of
+from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, UnknownField, subject_of
 from dra_cli.emulation.operators.child_manifests import Copies, UnknownPodsError, next_job
 from dra_cli.emulation.operators.registry import EmulatedOperators, with_pod_group
 from dra_cli.emulation.storage.volume_claim_templates import VolumeTemplates, ephemeral_templates
@@ -39,15 +39,9 @@ from dra_scheduling.model.workloads import (
     BatchJob,
     CronJob,
     DaemonSet,
-    Deployment,
-    ReplicaSet,
-    ReplicationController,
-    StatefulSet,
 )
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, UnknownKindError, WireFault
 
-CONTROLLERS = (BatchJob, DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet)
-"""The kinds that the scheduler reads and that also create pods."""
 _TELLING_KINDS = frozenset({DaemonSet, Namespace, PodDisruptionBudget, PriorityClass})
 """Of their stored objects the reader takes note. No other stored controller keeps its pod template."""
 _STORED = Manifest(file=STORED_FILE, raw={})

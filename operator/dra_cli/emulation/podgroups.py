@@ -6,8 +6,8 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.admission import created
 from dra_cli.emulation.gang_labels import add_workload
-from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
-from dra_cli.emulation.manifest_reader import CONTROLLERS, ManifestReader
+from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, subject_of
+from dra_cli.emulation.manifest_reader import ManifestReader
 from dra_cli.emulation.workload_pods import PodMaker
 from dra_cli.manifests.names_and_uids import uid_of
 from dra_cli.terminal.problems import InputProblem

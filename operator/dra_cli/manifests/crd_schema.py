@@ -1,28 +1,22 @@
 """What an API server would refuse of our own kinds, by the schemas of their CustomResourceDefinitions.
 
 The data file holds the schemas of `crds/` (`python -m dra_operating.pages` writes it); nothing of them is written again
-here. Rules in CEL are put to cel-python, those that compare with a former state of the object left out.
+here. Rules in CEL that compare with a former state of the object are left out.
 """
 
-import logging
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
-from functools import cache, lru_cache
+from functools import cache
 from pathlib import Path
 from typing import Any
 
-import celpy
 import msgspec
 import re2  # type: ignore[import-untyped]
-from celpy.adapter import json_to_cel
-from celpy.evaluation import CELEvalError
 
 from dra_scheduling.wire import WireFault
 from kube_cel.quantity import Quantity
 
 SCHEMAS = Path(__file__).with_name("crd_schemas.json")
 FORMER_STATE = "oldSelf"
-KEPT_ANSWERS = 4096
 Json = Any
 Schema = Mapping[str, Any]
 
@@ -116,46 +110,10 @@ def _rules(value: Json, schema: Schema, path: str) -> Iterator[WireFault]:
     for rule in schema.get("x-kubernetes-validations", ()):
         if FORMER_STATE in rule["rule"]:
             continue
-        stored = _with_defaults(value, schema)
-        if not _holds(rule["rule"], _Subject(repr(stored), stored)):
+        from dra_cli.manifests.crd_rules import holds  # noqa: PLC0415  most inputs need no cel-python
+
+        if not holds(rule["rule"], _with_defaults(value, schema)):
             yield WireFault(path + rule.get("fieldPath", ""), f"expected what the schema demands: {rule['message']}")
-
-
-@dataclass(frozen=True)
-class _Subject:
-    """A value that is compared by its text, in which 1, 1.0 and true differ."""
-
-    text: str
-    value: Json = field(compare=False)
-
-
-# cel-python takes a millisecond for a rule, and instance types have many equal parts.
-@lru_cache(KEPT_ANSWERS)
-def _holds(rule: str, subject: _Subject) -> bool:
-    try:
-        return bool(_program(rule).evaluate({"self": json_to_cel(subject.value)}))
-    except CELEvalError, KeyError, TypeError, ValueError:
-        # As on a server, a rule that cannot be answered does not hold.
-        return False
-
-
-@cache
-def _environment() -> celpy.Environment:
-    # Its parser logs each rule at a level that people see.
-    logging.getLogger("celpy").setLevel(logging.ERROR)
-    return celpy.Environment()
-
-
-@cache
-def _program(rule: str) -> celpy.Runner:
-    environment = _environment()
-    return environment.program(environment.compile(rule), functions={"find": _find})
-
-
-def _find(text: celpy.celtypes.StringType, pattern: celpy.celtypes.StringType) -> celpy.celtypes.StringType:
-    """Return the first part of the text that the pattern describes (Kubernetes' own function)."""
-    found = re2.search(str(pattern), str(text))
-    return celpy.celtypes.StringType(found.group(0) if found is not None else "")
 
 
 def _with_defaults(value: Json, schema: Schema) -> Json:

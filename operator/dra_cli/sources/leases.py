@@ -4,23 +4,27 @@ import asyncio
 import time
 
 from dra_cli.sources.examined_cluster import ExaminedCluster
-from dra_cli.sources.installation import installation_in
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_kube.api import Json
-from dra_operator.api.leader_election import RETRY_PART, lease_name, leases_path
+from dra_operator.api.lease_terms import RETRY_PART, lease_name, leases_path
 from dra_operator.settings import Role
 from dra_scheduling.basics.times import seconds_of
 
 LONGEST_WAIT_SECONDS = 5.0
 
 
-async def has_scheduler(live: LiveCluster, shard: str) -> bool:
+def has_scheduler(live: LiveCluster, shard: str) -> bool:
     """Whether a scheduler of the whole cluster or of this shard may be at work, in any namespace. Raises `ApiError`."""
-    cluster = ExaminedCluster(live)
+    return asyncio.run(_has_scheduler(ExaminedCluster(live), shard))
+
+
+async def _has_scheduler(cluster: ExaminedCluster, shard: str) -> bool:
     for name in map(lease_name, (Role.SCHEDULER, f"{Role.SCHEDULER}-{shard}")):
         for lease in await cluster.items("/apis/coordination.k8s.io/v1/leases", fields=f"metadata.name={name}"):
             if await live_holder(cluster, lease["metadata"]["namespace"], name):
                 return True
+    from dra_cli.sources.installation import installation_in  # noqa: PLC0415  a held Lease needs no more of the operator
+
     found = await installation_in(cluster, None, is_expected=True)
     is_unelected = any(one.ready and not one.settings.leader_elect for one in found.of_role(Role.SCHEDULER))
     return is_unelected or found.unreadable is not None or not found.local.leader_elect

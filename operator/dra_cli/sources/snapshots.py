@@ -11,10 +11,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
-from dra_cli.emulation.complete import complete
-from dra_cli.emulation.ignored_input import mention_ignored
 from dra_cli.emulation.simulated_settings import simulated_settings
-from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.load import SUFFIXES, RawManifests, load
 from dra_cli.sources.opt_in_policy import setting_for, terms_in_force
 from dra_cli.sources.published_settings import published_in, published_in_views, with_published
@@ -38,6 +35,7 @@ from dra_scheduling.queues.queue_access import ALL_QUEUES
 from dra_scheduling.wire import KubernetesObject, key_of
 
 if TYPE_CHECKING:
+    from dra_cli.emulation.workload_pods import Workload
     from dra_cli.sources.live_cluster import Change, LiveCluster
 
 ChangeWatcher = Callable[[type[KubernetesObject], ObjectKey, KubernetesObject | None, KubernetesObject | None], None]
@@ -350,6 +348,9 @@ def mention_gaps(live: LiveCluster) -> None:
 
 
 def _of_files(arguments: argparse.Namespace) -> Snapshot:
+    from dra_cli.emulation.complete import complete  # noqa: PLC0415  a cluster has its own admission and controllers
+    from dra_cli.emulation.ignored_input import mention_ignored  # noqa: PLC0415
+
     snapshot, loaded = Snapshot(arguments, "input"), load(arguments.paths)
     snapshot.set_server_version(loaded.server_version)
     snapshot.follow_settings([*stored_in(loaded, DeviceUsage), *queues_in(loaded)])

@@ -7,7 +7,8 @@ dates and `0003:00:02.0` are text.
 import base64
 import math
 import re
-from typing import TextIO
+from collections.abc import Sequence
+from typing import Any, TextIO
 
 import yaml
 
@@ -29,6 +30,11 @@ _INTEGER = re.compile(r"[-+]?(?:[1-9][0-9]{0,19}|0[bB][01]+|0[oO][0-7]+|0[xX][0-
 _OCTAL = re.compile(r"[-+]?0[0-7]*")
 _FLOAT = re.compile(r"[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?")
 _TYPES: dict[str, tuple[type, ...]] = {"bool": (bool,), "int": (int,), "float": (int, float), "null": (type(None),)}
+_MAPPING_STARTS, _LIST_STARTS = (
+    [start(None, None, implicit=True, flow_style=in_one_line) for in_one_line in (False, True)]
+    for start in (yaml.MappingStartEvent, yaml.SequenceStartEvent)
+)
+_MAPPING_END, _LIST_END = yaml.MappingEndEvent(), yaml.SequenceEndEvent()
 
 
 def plain_value(text: str) -> Scalar:
@@ -98,7 +104,47 @@ def _text(dumper: _Dumper, text: str) -> yaml.ScalarNode:
 _Dumper.add_representer(str, _text)
 
 
+class _Events:
+    """What the emitter gets. PyYAML would build a node for every value, and decide on the quotes of each anew."""
+
+    def __init__(self, dumper: _Dumper, *, is_compact: bool) -> None:
+        self.found: list[yaml.Event] = []
+        self._dumper, self._is_compact = dumper, is_compact
+        self._scalars: dict[tuple[type, object], yaml.ScalarEvent] = {}
+
+    def add(self, value: object) -> None:
+        if isinstance(value, dict):
+            self._add_all([one for pair in value.items() for one in pair], _MAPPING_STARTS, _MAPPING_END)
+        elif isinstance(value, list | tuple):
+            self._add_all(value, _LIST_STARTS, _LIST_END)
+        else:
+            self.found.append(self._scalars.get((type(value), value)) or self._scalar(value))
+
+    def _add_all(self, values: Sequence[object], starts: Sequence[yaml.Event], end: yaml.Event) -> None:
+        self.found.append(starts[self._is_compact and all(map(self._is_bare, values))])
+        for one in values:
+            self.add(one)
+        self.found.append(end)
+
+    def _is_bare(self, value: object) -> bool:
+        return not isinstance(value, dict | list | tuple) and not self._scalar(value).style
+
+    def _scalar(self, value: object) -> yaml.ScalarEvent:
+        dumper: Any = self._dumper
+        node = dumper.represent_data(value)
+        needs_no_tag = [
+            node.tag == dumper.resolve(yaml.ScalarNode, node.value, (one, not one)) for one in (True, False)
+        ]
+        event = yaml.ScalarEvent(None, node.tag, tuple(needs_no_tag), node.value, style=node.style)
+        self._scalars[type(value), value] = event
+        return event
+
+
 def write_yaml(value: object, stream: TextIO, *, is_compact: bool = False) -> None:
     """Write one document, with keys in their order; where `is_compact`, the innermost collections in one line."""
-    flow = None if is_compact else False
-    yaml.dump(value, stream, _Dumper, default_flow_style=flow, sort_keys=False, allow_unicode=True, width=120)
+    events = _Events(_Dumper(stream), is_compact=is_compact)
+    events.add(value)
+    document = yaml.DocumentStartEvent(), *events.found, yaml.DocumentEndEvent()
+    yaml.emit(
+        (yaml.StreamStartEvent(), *document, yaml.StreamEndEvent()), stream, _Dumper, allow_unicode=True, width=120
+    )

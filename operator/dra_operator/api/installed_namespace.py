@@ -11,7 +11,8 @@ from http import HTTPStatus
 
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
-from dra_operator.api.leader_election import RETRY_PART, Election
+from dra_operator.api.leader_election import Election
+from dra_operator.api.lease_terms import RETRY_PART
 from dra_operator.api.object_requests import get_or_none
 from dra_operator.api.permissions import Permission, denied
 from dra_operator.settings import Settings, own_namespace

@@ -18,6 +18,7 @@ import msgspec
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.resources import Resource
+from dra_operator.api.lease_terms import RENEW_PART, RETRY_PART, lease_name, leases_path
 from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import POD_GROUPS
 from dra_operator.logs import log
@@ -26,9 +27,6 @@ from dra_operator.rate_limiting import Clock, micro_timestamp
 from dra_operator.settings import DEFAULT_NAMESPACE, Role, Settings
 from dra_scheduling.settings.table import NodeClaimsMode
 
-# Parts of the time for which others keep away after a renewal. The holder gives up well before anybody may take over.
-RENEW_PART = 2 / 3
-RETRY_PART = 2 / 15
 RELEASE_SECONDS = 5.0
 MARGIN_SECONDS = 0.01
 SETTLED = "dra-scheduler.dev/settled"
@@ -37,19 +35,9 @@ SETTLED = "dra-scheduler.dev/settled"
 _log = log("leader")
 
 
-def lease_name(role: str) -> str:
-    """Return the name of a role's Lease, which the role's rights are limited to."""
-    return f"dra-{role}"
-
-
 def leader_name(role: str, settings: Settings) -> str:
     """Return as what a role leads: the scheduler of a shard has a Lease of its own."""
     return f"{role}-{settings.shard}" if settings.shard and role == Role.SCHEDULER else role
-
-
-def leases_path(namespace: str) -> str:
-    """Return the path of the Leases in a namespace."""
-    return f"/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases"
 
 
 def leases_of_shards(leases: Iterable[Json]) -> dict[str, Json]:

@@ -11,7 +11,8 @@ from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
 from dra_operator import api_resources as kinds
 from dra_operator.api.cluster_api_kinds import CORE_GROUP, ClonedKind
-from dra_operator.api.leader_election import leader_name, lease_name, provider_role
+from dra_operator.api.leader_election import leader_name, provider_role
+from dra_operator.api.lease_terms import lease_name
 from dra_operator.api_resources import WatchedKinds
 from dra_operator.logs import log
 from dra_operator.settings import BindRequestsMode, Role, Settings

@@ -1,5 +1,6 @@
 """A file means to `dra` what it means to kubectl and a real API server."""
 
+import io
 import json
 import re
 import subprocess
@@ -10,6 +11,7 @@ import yaml
 
 from dra_cases.command import dra
 from dra_cli.manifests.load import load
+from dra_cli.terminal import kubectl_yaml
 from dra_cli.terminal.kubectl_yaml import write_yaml
 from dra_controlplane.server import ControlPlane
 from dra_tools.programs import program
@@ -116,3 +118,13 @@ def test_kubectl_and_a_real_server_agree(control_plane: ControlPlane, tmp_path: 
     )
     assert ended.returncode == 1
     assert [case for case, name in names.items() if f"/{name}.yaml" not in ended.stderr] == [], ended.stderr
+
+
+@pytest.mark.parametrize("is_compact", [False, True])
+def test_yaml_is_laid_out_as_pyyaml_would(is_compact) -> None:
+    scalars = [1, True, 1.0, None, "é", "a: b", "two\nlines", "word " * 40, 0, False]
+    value = {"all": scalars, "bare": [1, "a"], "deep": [[], {}, {"a": [{"b": 2}]}, (3,)], 1: {"x": "z"}}
+    write_yaml(value, stream := io.StringIO(), is_compact=is_compact)
+
+    layout = {"default_flow_style": None if is_compact else False, "sort_keys": False, "allow_unicode": True}
+    assert stream.getvalue() == yaml.dump(value, None, kubectl_yaml.FastestDumper, width=120, **layout)

@@ -19,6 +19,8 @@ from dra_operator.metrics import METRICS, PREFIX, Metric
 from dra_operator.settings import SETTINGS
 from dra_scheduling.settings.table import SCHEDULING_SETTINGS
 from dra_scheduling.waits import WAITS, WaitRule
+from kube_cel import parser_tables
+from kube_cel.parser import grammar_text
 
 ROOT = Path(__file__).parents[3]
 DEPLOYMENT = ROOT / "docs/reference/settings.md"
@@ -27,6 +29,7 @@ LIMITS_PAGE = ROOT / "docs/reference/limits.md"
 SCRAPING = ROOT / "manifests/monitoring/prometheus.yml"
 RULES = ROOT / "manifests/monitoring/alerts.yml"
 CRD_SCHEMAS = ROOT / "operator/dra_cli/manifests/crd_schemas.json"
+CEL_TABLES = ROOT / "scheduling/kube_cel" / parser_tables.FILE
 FIRST_SETTINGS = (
     "DRA_EVICTION",
     "DRA_GPU",
@@ -199,6 +202,12 @@ def _undescribed(schema: Any) -> Any:
     return [_undescribed(item) for item in schema] if isinstance(schema, list) else schema
 
 
+def cel_tables() -> str:
+    """The tables of CEL's parser. They stay while they fit, since no two runs give the same text."""
+    stored, grammar = parser_tables.stored_tables(), grammar_text()
+    return stored if parser_tables.are_for(stored, grammar) else parser_tables.tables_of(grammar)
+
+
 def generated() -> Mapping[Path, str]:
     """What each generated file should hold."""
     return {
@@ -210,6 +219,7 @@ def generated() -> Mapping[Path, str]:
         SCRAPING: scraping(),
         RULES: rules(),
         CRD_SCHEMAS: crd_schemas(),
+        CEL_TABLES: cel_tables(),
         **crd_pages(),
     }
 

@@ -9,7 +9,8 @@ from dra_cli.sources.installation import Installation
 from dra_cli.sources.leases import live_holder
 from dra_kube.errors import ApiError
 from dra_operator.api.discovery import optional
-from dra_operator.api.leader_election import has_work, lease_name, leases_of_shards, leases_path
+from dra_operator.api.leader_election import has_work, leases_of_shards
+from dra_operator.api.lease_terms import lease_name, leases_path
 from dra_operator.settings import Role, Settings
 
 WITHOUT = {

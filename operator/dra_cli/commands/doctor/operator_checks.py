@@ -7,7 +7,7 @@ from dra_cli.commands.doctor.leader_checks import leading_shards
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation, OperatorDeployment
 from dra_cli.sources.leases import live_holder
-from dra_operator.api.leader_election import lease_name
+from dra_operator.api.lease_terms import lease_name
 from dra_operator.settings import SETTINGS, Role
 from dra_scheduling import __version__
 

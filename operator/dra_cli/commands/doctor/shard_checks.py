@@ -10,7 +10,7 @@ from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.leases import live_holder
 from dra_cli.terminal.output import counted, some_of
-from dra_operator.api.leader_election import lease_name
+from dra_operator.api.lease_terms import lease_name
 from dra_operator.settings import Role
 from dra_scheduling.jobs.remedies import QueueInOtherShard
 from dra_scheduling.jobs.shard_scope import ShardScope, SpeakingObject, group_of

@@ -36,8 +36,8 @@ def run_dump(arguments: argparse.Namespace) -> int:
     )
     dump = {"apiVersion": "v1", "kind": "List", "metadata": metadata, "items": [write(value) for value in objects]}
     if arguments.output == "json":
-        json.dump(dump, sys.stdout, indent=1)
-        sys.stdout.write("\n")
+        # `json.dump` would take the encoder that is written in Python.
+        sys.stdout.write(json.dumps(dump, indent=1) + "\n")
     else:
         write_yaml(dump, sys.stdout)
     raise_if_any(snapshot.problems)

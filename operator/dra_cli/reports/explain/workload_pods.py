@@ -3,8 +3,7 @@
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
-from dra_cli.emulation.manifest_reader import CONTROLLERS
+from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, subject_of
 from dra_cli.manifests.scheduling_keys import FIELDS, PLACES, meant_by
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import means

@@ -6,8 +6,7 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from dra_cli.emulation.complete import complete
-from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
-from dra_cli.emulation.manifest_reader import CONTROLLERS
+from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, subject_of
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.load import Manifest, RawManifests, load_text
 from dra_cli.manifests.names_and_uids import Names, metadata_of
