@@ -33,8 +33,8 @@ def _by_period(_: Snapshot) -> dict[float, str]:
 
 
 def _may_run(live: LiveCluster, shard: str) -> bool:
-    from dra_cli.sources.leases import has_scheduler  # noqa: PLC0415  files need no HTTP client
+    from dra_cli.sources.leases import finds_scheduler  # noqa: PLC0415  files need no HTTP client
 
     with suppress(ApiError, SettingsError):
-        return has_scheduler(live, shard)
+        return finds_scheduler(live, shard)
     return True

@@ -13,12 +13,14 @@ from dra_scheduling.basics.times import seconds_of
 LONGEST_WAIT_SECONDS = 5.0
 
 
-def has_scheduler(live: LiveCluster, shard: str) -> bool:
+def finds_scheduler(live: LiveCluster, shard: str) -> bool:
+    """Return the answer of `has_scheduler` to a caller without an event loop."""
+    return asyncio.run(has_scheduler(live, shard))
+
+
+async def has_scheduler(live: LiveCluster, shard: str) -> bool:
     """Whether a scheduler of the whole cluster or of this shard may be at work, in any namespace. Raises `ApiError`."""
-    return asyncio.run(_has_scheduler(ExaminedCluster(live), shard))
-
-
-async def _has_scheduler(cluster: ExaminedCluster, shard: str) -> bool:
+    cluster = ExaminedCluster(live)
     for name in map(lease_name, (Role.SCHEDULER, f"{Role.SCHEDULER}-{shard}")):
         for lease in await cluster.items("/apis/coordination.k8s.io/v1/leases", fields=f"metadata.name={name}"):
             if await live_holder(cluster, lease["metadata"]["namespace"], name):
