@@ -87,6 +87,11 @@ class NodeSet(NamedTuple):
         return not self.has_dra or self.way == "both"
 
     @property
+    def uncounted(self) -> tuple[str, ...]:
+        """The tainted GPUs that queues do not share. Beside a device plugin, GPUs count by its number."""
+        return () if self.has_plugin else self.tainted
+
+    @property
     def has_shares(self) -> bool:
         return self.has_dra and not self.has_mig and self.rack in {1, 3}
 

@@ -70,7 +70,7 @@ def _left_of_model(books: Books, queue: ev.QueueSet, model: str, staying: Collec
 
     parent = above(queue.name)
     nodes = [one for one in books.nodes.values() if one.model == model and not one.is_cordoned]
-    size = books.quota(parent, model) if parent else sum(one.gpus - len(one.tainted) for one in nodes)
+    size = books.quota(parent, model) if parent else sum(one.gpus - len(one.uncounted) for one in nodes)
     given = (one for one in books.queues.values() if _names(one, model) and above(one.parent) == parent)
     others = {name for name, one in books.nodes.items() if one.model != model}
     held = [one for one in staying if (one.node or one.nomination[1]) not in others]

@@ -147,10 +147,10 @@ def fair_shares(
 ) -> dict[str, float]:
     """Return the share that each queue has of these nodes or of all, not rounded, if these pods run or wait."""
     shared = {name: one for name, one in books.nodes.items() if nodes is None or name in nodes}
-    total = sum(one.gpus - len(one.tainted) for one in shared.values() if one.gpus and not one.is_cordoned)
+    total = sum(one.gpus - len(one.uncounted) for one in shared.values() if one.gpus and not one.is_cordoned)
     for pod in (one for one in pods if one.node in shared):
         node = shared[pod.node]
-        tainted = sum(loads([pod], pod.node)[one] for one in node.tainted)
+        tainted = sum(loads([pod], pod.node)[one] for one in node.uncounted)
         uncounted = pod.made.gpus if node.is_cordoned else tainted
         total += uncounted if pod.gang.workload.queue in books.queues else uncounted - pod.made.gpus
     return _Division(books, pods, {one.model for one in shared.values()}, account).below("", total)

@@ -94,7 +94,7 @@ def _left(books: Books, account: str) -> float:
     pods = [one for one in books.pods.values() if one.node in nodes]
     kept = gpus(one for one in pods if one.runs and one.node in missing)
     outside = gpus(one for one in pods if one.gang.workload.queue not in books.queues)
-    return sum(one.gpus - len(one.tainted) for name, one in nodes.items() if name not in missing) + kept - outside
+    return sum(one.gpus - len(one.uncounted) for name, one in nodes.items() if name not in missing) + kept - outside
 
 
 def _parts(

@@ -32,7 +32,7 @@ class Quotas:
             self.add_up &= given <= min(parent.quota, parent.limit)
         promised = sum(one.quota for one in written.values() if not one.parent)
         nodes = [one for one in books.nodes.values() if model in {"", one.model}]
-        usable = sum(one.gpus - len(one.tainted) for one in nodes if not one.is_cordoned)
+        usable = sum(one.gpus - len(one.uncounted) for one in nodes if not one.is_cordoned)
         outside = [one for one in books.pods.values() if one.node and not self.pools(one.gang.workload)]
         rivals = gpus(one for one in outside if one.runs and one.gang.workload.is_rivals)
         self.most[REMAINDER] = max(sum(one.gpus for one in books.all_nodes()) - rivals - promised, 0)
