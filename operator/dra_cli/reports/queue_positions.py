@@ -25,6 +25,7 @@ from dra_scheduling.cycle.status.waiting_jobs import jobs_in_queue_order
 from dra_scheduling.gangs.stand_ins import standing_in
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import QueuePosition
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.settings.table import DEFAULT_RESERVATION_SECONDS
 
 COMMAND_STEPS = 200_000
@@ -36,9 +37,14 @@ SHOWN_PER_QUEUE = 10
 SHOWN_NODES = 2
 
 
-def positions_in(cluster: Cluster, now: str, steps: int = COMMAND_STEPS) -> QueuePositions:
-    """Return the positions of all waiting jobs at a time (RFC 3339), by the operator's default settings."""
-    return find_positions(cluster, seconds_of(now), DEFAULT_RESERVATION_SECONDS, steps)
+def positions_in(
+    cluster: Cluster, now: str, steps: int = COMMAND_STEPS, until: ObjectKey | None = None
+) -> QueuePositions:
+    """Return the positions of all waiting jobs at a time (RFC 3339), by the operator's default settings.
+
+    Starts after that of the pod `until` are not worked out.
+    """
+    return find_positions(cluster, seconds_of(now), DEFAULT_RESERVATION_SECONDS, steps, until)
 
 
 def positions_of(snapshot: Snapshot, steps: int = COMMAND_STEPS) -> QueuePositions:

@@ -188,7 +188,7 @@ def measure(say: Say, size: int = NODES, traces: Path | None = None, minutes: fl
         say(f"starting the operator; KUBECONFIG={plane.kubeconfig}")
         found = play.measured(minutes, say)
         say(f"the scheduler took {found.cpu['scheduler'] / minutes:.1f} CPU seconds a minute")
-        asked = _pods_to_ask_about(site.stored.mirror.items(PODS))
+        asked = pods_to_ask_about(site.stored.mirror.items(PODS))
         commands, pages = dict(_commands(plane.kubeconfig, *asked)), dict(_pages(plane.kubeconfig, *asked))
         for name, seconds in (commands | pages).items():
             say(f"{name}: {seconds:.1f} s")
@@ -203,7 +203,7 @@ def _writes(role: RunningOperator) -> float:
     return sum(one.value for one in samples if one.labels["verb"] not in {"get", "list"})
 
 
-def _pods_to_ask_about(pods: Sequence[Json]) -> tuple[Json, Json, Json]:
+def pods_to_ask_about(pods: Sequence[Json]) -> tuple[Json, Json, Json]:
     """Return a waiting pod without a gang, one with a gang, and a running one: the last in line, or best protected."""
     pods = sorted(pods, key=lambda one: (-one["spec"]["priority"], one["metadata"]["creationTimestamp"]))
     waiting = (one for one in pods if "nodeName" not in one["spec"] and all(claim_names(one)))
@@ -213,15 +213,19 @@ def _pods_to_ask_about(pods: Sequence[Json]) -> tuple[Json, Json, Json]:
     return by_kind[False], by_kind[True], next(one for one in pods if one["status"]["phase"] == "Running")
 
 
-def _commands(kubeconfig: Path, pod: Json, member: Json, running: Json) -> Iterator[tuple[str, float]]:
-    commands = {
+def asked_commands(pod: Json, member: Json, running: Json) -> dict[str, tuple[str, ...]]:
+    """Return the words of the commands that repeat the scheduler's work, by their names in a table."""
+    return {
         "dra jobs": ("jobs",),
         "dra queues": ("queues",),
         "dra explain, a waiting pod": ("explain", "pod", _key(pod)),
         "dra explain, a waiting gang": ("explain", "job", _job_key(member)),
         "dra explain, a running pod": ("explain", "pod", _key(running)),
     }
-    for name, words in commands.items():
+
+
+def _commands(kubeconfig: Path, *asked: Json) -> Iterator[tuple[str, float]]:
+    for name, words in asked_commands(*asked).items():
         command = (sys.executable, "-m", "dra_cli", *words, "--kubeconfig", str(kubeconfig), "-o", "table")
         began = time.perf_counter()
         done = subprocess.run(command, capture_output=True, text=True, timeout=WITHIN_SECONDS, check=False)

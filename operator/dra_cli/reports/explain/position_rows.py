@@ -60,7 +60,7 @@ def position_row(cluster: Cluster, pod: Pod, now: str, positions: QueuePositions
     """Return the position of a pending pod among these, by default among new ones; None if it is in no line."""
     if not cluster.is_pending(pod):
         return None
-    positions, job = positions or positions_in(cluster, now), cluster.jobs.job_of(pod)
+    positions, job = positions or positions_in(cluster, now, until=pod.key), cluster.jobs.job_of(pod)
     if job.key not in positions.places:
         return None
     place, queue = positions.places[job.key], ordering_queue(cluster, job)
