@@ -154,3 +154,14 @@ def test_the_round_of_a_long_line_comes_from_the_background() -> None:
     background.done(background.result)
 
     assert len(line.run(FIRST_SECONDS + 4)) == FEW_PODS
+
+
+def test_a_round_that_keeps_giving_way_to_searches_is_tried_ever_more_rarely() -> None:
+    line, background, tries = StoredLine(FEW_PODS), HeldBackground(), []
+    line.restart(background=background)
+    background.run = lambda _work, done: tries.append(second) or done(None) or True
+
+    for second in range(100):
+        line.run(second)
+
+    assert tries == [5, 9, 17, 33, 63, 93]
