@@ -1,7 +1,7 @@
 """The volumes on each node, counted by CSI driver and handle, and the limits of the node's CSINode."""
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Hashable, Mapping
 from typing import NamedTuple, Self
 
 from dra_scheduling.basics.mappings import add_count, exchange
@@ -9,6 +9,8 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.storage import MIGRATED_PLUGINS, CSINode
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.volumes.in_tree import Attachable, InlineDisk
+
+FEW_VOLUMES = 3
 
 
 class NodeDrivers(NamedTuple):
@@ -70,6 +72,14 @@ class NodeVolumes:
         """Return how many more volumes of the driver the node attaches; None if it has no limit."""
         limit = self.limit(node, driver)
         return None if limit is None else max(limit - self.count(node, driver), 0)
+
+    def signature(self, node: str) -> Hashable:
+        """Return a value that is equal only for nodes with the same drivers, which each attach `FEW_VOLUMES` more."""
+        if (drivers := self.drivers.get(node)) is None:
+            return None
+        limits = drivers.limits
+        is_near = any(one is not None and one < self.count(node, name) + FEW_VOLUMES for name, one in limits.items())
+        return object() if is_near else frozenset(limits)
 
     def has_conflict(self, node: str, disk: InlineDisk) -> bool:
         """Return whether a pod on the node has the disk in a way that excludes this use."""

@@ -106,9 +106,19 @@ def breadth(access: Access) -> tuple[int, int]:
     return widest, sum(count for level, count in terms if level == widest)
 
 
+def wide_labels(accesses: Iterable[Access]) -> set[str] | None:
+    """Return the labels that these read; None if one is of less than a zone."""
+    keys = {one.key for access in accesses for term in access or () for one in term.match_expressions}
+    return keys if all(_level(key) >= ZONE for key in keys) else None
+
+
+def _level(key: str) -> int:
+    return LEVELS.get(key.rpartition("/")[2], RACK)
+
+
 def _term_breadth(term: NodeSelectorTerm) -> tuple[int, int]:
     listed = (one for one in term.match_expressions if one.operator == "In")
-    levels = ((LEVELS.get(one.key.rpartition("/")[2], RACK), len(one.values)) for one in listed)
+    levels = ((_level(one.key), len(one.values)) for one in listed)
     return min(levels, default=(MOST_NODES, 0))
 
 

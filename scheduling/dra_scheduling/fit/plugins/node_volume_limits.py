@@ -1,5 +1,6 @@
 """NodeVolumeLimits: how many volumes of a CSI driver a node can attach, and drivers that a node lacks."""
 
+from collections.abc import Collection
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -10,7 +11,7 @@ from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.volumes.in_tree import Attachable
-from dra_scheduling.volumes.node_volumes import NodeVolumes
+from dra_scheduling.volumes.node_volumes import FEW_VOLUMES, NodeVolumes
 from dra_scheduling.volumes.pod_volumes import volume_refusal
 
 
@@ -66,6 +67,11 @@ class NodeVolumeLimits(Rule[WantedAttachments]):
     def prepare(self, wanted: Wanted, view: RuleView) -> WantedAttachments | None:
         """Return the attachable volumes, None if there are none."""
         return wanted_attachments(view.volumes, wanted.pod)
+
+    def group_labels(self, wanted: Wanted, view: RuleView) -> Collection[str] | None:
+        """Return no labels for a pod with few volumes. A node without room for these is a group of its own."""
+        found = wanted_attachments(view.volumes, wanted.pod)
+        return None if found and any(one.total > FEW_VOLUMES for one in found.drivers) else ()
 
     def filter(self, prepared: WantedAttachments, host: Host) -> Refusal | None:
         """Return the refusal for the first driver that cannot attach the volumes."""

@@ -4,7 +4,7 @@ If one request matches partitions of several sizes, only the allocator's choice 
 size, or using `firstAvailable`, makes the check exact.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 from itertools import chain, islice, product
 
@@ -195,6 +195,12 @@ class QueueModels(OnlyRequests, Rule[ModelChoice]):
     def filter(self, prepared: ModelChoice, host: Host) -> Refusal | None:
         """Return the refusal of the first closed model that the node is of."""
         return next((why for model, why in prepared.closed if has_labels(model, host.node.metadata.labels)), None)
+
+    def group_labels(self, wanted: Wanted, view: RuleView) -> Collection[str] | None:
+        """Return the labels of the models; None if their `selectors` read devices."""
+        choice = choice_of(wanted.pod, view)
+        models = (*dict(choice.closed), *choice.within_quota, *choice.borrowed)
+        return None if any(one.selectors for one in models) else [key for one in models for key, _ in one.node_selector]
 
     def narrow(self, prepared: ModelChoice) -> tuple[NodeSelectorTerm, ...]:
         """Return the ways to lack one label of each closed model."""

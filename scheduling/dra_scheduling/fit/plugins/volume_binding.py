@@ -1,6 +1,6 @@
 """VolumeBinding: bound claims need a node that can access their volume, delayed ones a node where they can get one."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from dra_scheduling.basics.refusals import Refusal
@@ -15,7 +15,7 @@ from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.volumes.in_tree import DRIVER_ZONE_KEYS
 from dra_scheduling.volumes.matching import SegmentOffer, VolumeMatch
 from dra_scheduling.volumes.pod_volumes import PodVolumes, pod_volumes
-from dra_scheduling.volumes.topology import ZONE_LABELS, anchors
+from dra_scheduling.volumes.topology import ZONE_LABELS, anchors, wide_labels
 
 FEW_NODES = 2
 """A volume that at most this many nodes can access is local: no other node is evaluated for its pod."""
@@ -61,6 +61,17 @@ class VolumeBindingRule(Rule[VolumeDemand]):
     def prepare(self, wanted: Wanted, view: RuleView) -> VolumeDemand | Refusal | None:
         """Return the claims, None if there are none, or why one of them cannot be used."""
         return _demand(view.volumes, wanted.pod)
+
+    def group_labels(self, wanted: Wanted, view: RuleView) -> Collection[str] | None:
+        """Return the labels that say where the volumes are or can be, unless more than zones and regions decide."""
+        demand = _demand(view.volumes, wanted.pod)
+        if not isinstance(demand, VolumeDemand) or demand.epochs or self.only_nodes(demand):
+            return None
+        bound, delayed = demand.claims
+        if any(claim.plugin for claim in bound):
+            return None
+        places = (*bound, *demand.offers, *(claim.reserved for claim in delayed if claim.reserved))
+        return wide_labels([*(one.access for one in places), *(claim.provisionable for claim in delayed)])
 
     def only_nodes(self, prepared: VolumeDemand) -> OnlyNodes | None:
         """Return the nodes of a local volume, or the node for which a volume is being provisioned."""

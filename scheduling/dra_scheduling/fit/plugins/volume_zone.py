@@ -1,6 +1,6 @@
 """VolumeZone: the zone and region labels of bound PersistentVolumes, which predate their node affinity."""
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
 from dra_scheduling.basics.refusals import Refusal
@@ -42,6 +42,10 @@ class VolumeZone(Rule[list[ZoneLabel]]):
     def prepare(self, wanted: Wanted, view: RuleView) -> list[ZoneLabel] | None:
         """Return the labels of the pod's volumes, None if they have none."""
         return volume_zones(view.volumes, wanted.pod) or None
+
+    def group_labels(self, _: Wanted, _view: RuleView) -> Collection[str]:
+        """Return the labels of zones and regions."""
+        return ZONE_LABELS
 
     def filter(self, prepared: list[ZoneLabel], host: Host) -> Refusal | None:
         """Return the refusal for the first volume that is elsewhere."""

@@ -1,7 +1,8 @@
 """Groups the nodes by signature. Nodes of one group give any pod the same verdict, so one is asked for all.
 
-The signature is what a node offers and has left, the state of its devices, its taints, and the labels that rules have
-read so far. Each group has a slot, and sets of groups are masks. One index serves all classes of pods.
+The signature is what a node offers and has left, the state of its devices, and its *outside*: its taints, its
+CSI drivers, and the labels that rules have read so far. Each group has a slot, and sets of groups are masks. One index
+serves all classes of pods.
 """
 
 from bisect import bisect_left, insort
@@ -20,6 +21,7 @@ from dra_scheduling.fit.scoring.device_waste import BySource, DeviceWaste, PodMi
 from dra_scheduling.state.change_log import ChangeLog, Everything
 from dra_scheduling.state.hold_book import HoldBook
 from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.volumes.node_volumes import NodeVolumes
 from kube_cel.reads import Read
 
 MOST_READ = 16
@@ -29,10 +31,12 @@ MOST_READ = 16
 class SignatureGroup:
     """The nodes with one signature. `stamp` is new whenever they have to be ranked anew, and 0 once they are gone."""
 
-    __slots__ = ("devices", "key", "names", "offered", "slot", "stamp", "supply")
+    __slots__ = ("devices", "key", "names", "offered", "outside", "slot", "stamp", "supply")
 
-    def __init__(self, key: Hashable, slot: int, offered: frozenset[str], devices: DeviceState | None) -> None:
-        self.key, self.slot, self.offered, self.devices = key, slot, offered, devices
+    def __init__(
+        self, key: Hashable, slot: int, offered: frozenset[str], devices: DeviceState | None, outside: Hashable
+    ) -> None:
+        self.key, self.slot, self.offered, self.devices, self.outside = key, slot, offered, devices, outside
         self.names: list[str] = []
         self.stamp = 0
         self.supply: BySource = ()
@@ -57,9 +61,10 @@ class SignatureIndex:
         changes: ChangeLog,
         holds: HoldBook,
         waste: DeviceWaste,
+        volumes: NodeVolumes,
     ) -> None:
         self.nodes, self.devices, self.waste = nodes, devices, waste
-        self.changes, self._holds = changes, holds
+        self.changes, self._holds, self._volumes = changes, holds, volumes
         self._mix: PodMix = ()
         self._is_by_node = False
         self.by_slot: list[SignatureGroup] = []
@@ -68,6 +73,8 @@ class SignatureIndex:
         """Single nodes that all rules have to judge: held ones, migrating ones, and those with unusual devices."""
         self.guarded: GroupMask = 0
         self.by_offered: dict[frozenset[str], GroupMask] = {}
+        self.by_outside: dict[Hashable, GroupMask] = {}
+        """Groups with one outside pass the same filters, unless they are `special`."""
         self.sizes = BitPlanes()
         """The number of nodes of each group."""
         self._stamp = 0
@@ -84,7 +91,7 @@ class SignatureIndex:
     @cached_property
     def apart(self) -> SignatureIndex:
         """Another index, in which each node is a group of its own. Room and devices are still judged by masks."""
-        found = SignatureIndex(self.nodes, self.devices, self.changes, self._holds, self.waste)
+        found = SignatureIndex(self.nodes, self.devices, self.changes, self._holds, self.waste, self._volumes)
         found._is_by_node = True
         return found
 
@@ -132,7 +139,7 @@ class SignatureIndex:
     def signature_of(self, state: NodeState) -> Hashable:
         """Return the key of the node's group as the node is now, None if it is a group of its own."""
         devices = self._devices_of(state)
-        return None if devices is None else self._key_of(state, devices)
+        return None if devices is None else (state.signature, devices, self._outside_of(state))
 
     def forget_node(self, name: str) -> None:
         """Drop what is kept of the devices of a node that is gone."""
@@ -185,13 +192,13 @@ class SignatureIndex:
             if before is not None:
                 self._leave(self._of_node.pop(name), name)
             return
-        devices = self._devices_of(state)
-        key = object() if devices is None or self._is_by_node else self._key_of(state, devices)
+        devices, outside = self._devices_of(state), self._outside_of(state)
+        key = object() if devices is None or self._is_by_node else (state.signature, devices, outside)
         if before is not None:
             if before.key == key:
                 return
             self._leave(before, name)
-        group = self._of_node[name] = self._by_key.get(key) or self._new_group(key, state, devices)
+        group = self._of_node[name] = self._by_key.get(key) or self._new_group(key, state, devices, outside)
         insort(group.names, name)
         self.sizes.put(group.slot, len(group.names))
         # Among equal scores the first name wins, so a group moves up with it.
@@ -202,18 +209,21 @@ class SignatureIndex:
         is_special = state.migrating or state.twice or state.place.name in self._holds.nodes
         return None if is_special else self._states.of(state.place)
 
-    def _key_of(self, state: NodeState, devices: DeviceState) -> Hashable:
+    def _outside_of(self, state: NodeState) -> Hashable:
         node = state.node
         guards = state.is_guarded and (node.spec.taints, node.spec.unschedulable, node.is_being_set_up)
-        return state.signature, devices, guards, state.window, *map(node.metadata.labels.get, self._labels)
+        return guards, state.window, self._volumes.signature(node.name), *map(node.metadata.labels.get, self._labels)
 
-    def _new_group(self, key: Hashable, state: NodeState, devices: DeviceState | None) -> SignatureGroup:
+    def _new_group(
+        self, key: Hashable, state: NodeState, devices: DeviceState | None, outside: Hashable
+    ) -> SignatureGroup:
         slot = self._vacant.pop() if self._vacant else len(self.by_slot)
-        group = self._by_key[key] = SignatureGroup(key, slot, state.offered, devices)
+        group = self._by_key[key] = SignatureGroup(key, slot, state.offered, devices, outside)
         self.by_slot[slot : slot + 1] = (group,)
         bit = 1 << slot
         self.present |= bit
         self.by_offered[state.offered] = self.by_offered.get(state.offered, 0) | bit
+        self.by_outside[outside] = self.by_outside.get(outside, 0) | bit
         if devices is None:
             self.special |= bit
         if state.is_guarded:
@@ -234,6 +244,9 @@ class SignatureIndex:
         self.by_offered[group.offered] &= others
         if not self.by_offered[group.offered]:
             del self.by_offered[group.offered]
+        self.by_outside[group.outside] &= others
+        if not self.by_outside[group.outside]:
+            del self.by_outside[group.outside]
         del self._by_key[group.key]
         self._vacant.append(group.slot)
         group.stamp = 0

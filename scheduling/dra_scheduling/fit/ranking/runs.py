@@ -162,7 +162,8 @@ class Runs:
         """Return a value that is equal for nodes with the same course, None if the node may be like no other."""
         index, scores = self._index, pod_class.by_signature
         pools, ledger = index.devices.pools, index.devices.ledger
-        if scores is None or scores.is_by_node or not index.get_ready():
+        # Nodes of one group attach different numbers of volumes, so they may differ after a few pods.
+        if scores is None or scores.is_by_node or pod_class.pod.has_storage or not index.get_ready():
             return None
         need = pod_class.needs.on(state.offered, index.devices.classes)
         if not isinstance(need, ExtendedNeed) or not index.serves(scores, need.query):

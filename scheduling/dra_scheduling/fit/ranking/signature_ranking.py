@@ -21,7 +21,6 @@ from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.ranking.node_ranking import SPARE_ENTRIES, Fit, Refused, Summary
 from dra_scheduling.fit.ranking.node_signatures import SignatureGroup, SignatureIndex
 from dra_scheduling.fit.ranking.signature_verdicts import GroupAnswers, GroupMask, GroupScores, RankedGroup
-from dra_scheduling.fit.rules import first_refusal
 from dra_scheduling.fit.scoring.device_waste import BySource
 from dra_scheduling.fit.scoring.profiles import Score
 
@@ -96,15 +95,16 @@ class SignatureRanking:
         index, scores = self._index, self._scores
         said = [*scores.scored.refusals.items()]
         for need, among in self._needs:
-            left = self._passing(among)
-            said += [(refusal, mask & among) for refusal, mask in scores.filtered.refusals.items() if mask & among]
+            passing = self._passing(among)
+            left = passing | among & scores.late
+            said += scores.filtered.refusals_among(among ^ left)
             for name, wanted in need.node.items():
                 if short := left ^ index.free(name).at_least(wanted, left):
                     said += self._shortages(name, wanted, short)
                     left ^= short
-            if left and need.query is not None:
-                refusals = self._answers(need.query, left).refusals
-                said += [(refusal, mask & left) for refusal, mask in refusals.items() if mask & left]
+            said += scores.filtered.refusals_among(left)
+            if (left := left & passing) and need.query is not None:
+                said += self._answers(need.query, left).refusals_among(left)
         wake = ClusterEvent.NODE | wake_of(refusal for refusal, _ in said)
         counted = [(refusal, index.sizes.total(mask)) for refusal, mask in said]
         return Summary(fold((), counted), len(index.nodes), wake, is_unknown=False)
@@ -140,11 +140,17 @@ class SignatureRanking:
         if not checked and not filtered.refused:
             return among
         index.refresh(filtered)
-        for slot in members(checked & ~filtered.asked):
-            state = index.by_slot[slot].first(index.nodes)
-            refusal = first_refusal(pod_class.checks if state.is_guarded else pod_class.plain_checks, state)
-            if refusal is not None:
-                filtered.refuse(refusal, 1 << slot)
+        self._scores.late &= filtered.refused
+        left = checked & ~filtered.asked
+        while left:
+            group = index.by_slot[left.bit_length() - 1]
+            state, alike = group.first(index.nodes), index.by_outside[group.outside] & left
+            left ^= alike
+            for rule, prepared in pod_class.checks if state.is_guarded else pod_class.plain_checks:
+                if (refusal := rule.filter(prepared, state)) is not None:
+                    filtered.refuse(refusal, alike)
+                    self._scores.late |= alike if rule.follows_room else 0
+                    break
         filtered.asked |= checked
         return among & ~filtered.refused
 

@@ -9,11 +9,10 @@ from dra_scheduling.allocation.outcomes import Chosen, Impossible
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.fit.plugins.image_locality import ImageLocality
-from dra_scheduling.fit.rule import Rule
+from dra_scheduling.fit.rule import Rule, Wanted
 from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.scoring.device_waste import BySource
 from dra_scheduling.fit.scoring.profiles import Score
-from dra_scheduling.model.pods import Pod
 
 BY_SIGNATURE = frozenset(type(rule) for rule in RULES if rule.holds_for_group)
 GroupMask = int
@@ -38,6 +37,10 @@ class GroupVerdicts:
             self.refused &= valid
             self.refusals = {refusal: left for refusal, mask in self.refusals.items() if (left := mask & valid)}
 
+    def refusals_among(self, among: GroupMask) -> list[tuple[Refusal, GroupMask]]:
+        """Return the refusals of these groups, each with those that gave it."""
+        return [(refusal, mask & among) for refusal, mask in self.refusals.items() if mask & among]
+
     def refuse(self, refusal: Refusal, kinds: GroupMask) -> None:
         """Take note that these groups gave this refusal."""
         self.refused |= kinds
@@ -56,7 +59,7 @@ class GroupAnswers(GroupVerdicts):
 class GroupScores:
     """The verdicts of one class: of its filters, and of its scores. Its rules read the `labels` of nodes."""
 
-    __slots__ = ("filtered", "heaps", "is_ahead", "is_by_node", "kept", "labels", "scored", "told_apart")
+    __slots__ = ("filtered", "heaps", "is_ahead", "is_by_node", "kept", "labels", "late", "scored", "told_apart")
 
     def __init__(self, labels: frozenset[str], *, is_by_node: bool) -> None:
         self.labels = labels
@@ -67,6 +70,8 @@ class GroupScores:
         self.is_ahead = False
         """Whether groups have judged the class since its `Ranking` was last read as it stood."""
         self.filtered, self.scored = GroupVerdicts(), GroupVerdicts()
+        self.late: GroupMask = 0
+        """Those of the refused groups whose filter `follows_room`."""
         self.heaps: dict[Score, list[RankedGroup]] = {}
         """By the terms that get normalized, as `OrderedNodes.groups`. Outdated entries go once they are on top."""
         self.kept = 0
@@ -76,16 +81,20 @@ class GroupScores:
         return sum(map(len, self.heaps.values()))
 
 
-def group_scores(pod: Pod, rulebook: Rulebook, applying: Iterable[Rule[Any]]) -> GroupScores | None:
+def group_scores(wanted: Wanted, rulebook: Rulebook, applying: Iterable[Rule[Any]]) -> GroupScores | None:
     """Return empty verdicts for a class to which these rules apply; None if groups cannot judge it."""
-    rules = set(map(type, applying))
-    if rulebook.rules != RULES or not rules <= BY_SIGNATURE:
+    if rulebook.rules != RULES:
         return None
+    pod, rules, labels = wanted.pod, {type(rule): rule for rule in applying}, set[str]()
+    for rule in rules.values():
+        if (read := rule.group_labels(wanted, rulebook.view)) is None:
+            return None
+        labels.update(read)
     affinity = pod.spec.affinity.node_affinity
     required = affinity.required_during_scheduling_ignored_during_execution
     terms = [one.preference for one in affinity.preferred_during_scheduling_ignored_during_execution]
     terms += required.node_selector_terms if required is not None else ()
-    labels = frozenset((*pod.spec.node_selector, *(one.key for term in terms for one in term.match_expressions)))
+    labels.update(pod.spec.node_selector, (one.key for term in terms for one in term.match_expressions))
     if HOSTNAME_LABEL in labels or any(term.match_fields for term in terms):
         return None
-    return GroupScores(labels, is_by_node=ImageLocality in rules)
+    return GroupScores(frozenset(labels), is_by_node=ImageLocality in rules)

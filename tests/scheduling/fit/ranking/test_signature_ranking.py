@@ -1,12 +1,15 @@
 """Kinds of nodes answer as a look at every node does, and ask far fewer nodes."""
 
 import random
+from collections import Counter
 from copy import deepcopy
 
 import pytest
 from msgspec.structs import replace
 
-from dra_builders import manifests
+from dra_builders import gpu_worlds, manifests
+from dra_builders import storage_manifests as storage
+from dra_cases.gpu_clusters import gpu_resource
 from dra_cases.sampling import sample_size
 from dra_scheduling.allocation.allocator import allocate, fulfil
 from dra_scheduling.allocation.search_budget import SearchBudget
@@ -15,6 +18,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, NodeHints, decide_pod
 from dra_scheduling.cluster.pod_prechecks import nodes_that_may_help, present_class
 from dra_scheduling.fit.evaluate import Evaluator
+from dra_scheduling.fit.plugins.node_affinity import NodeSelectorRule
 from dra_scheduling.fit.pod_class import FEW_CLASSES, FEW_NODES
 from dra_scheduling.fit.ranking.signature_ranking import judge_by_signature
 from dra_scheduling.fit.scoring.device_waste import SoughtDevices, UsualNeed
@@ -25,6 +29,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.storage import CSINode
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read
 
@@ -197,6 +202,88 @@ def test_groups_give_the_node_or_the_reasons_that_a_look_at_every_node_gives(see
             history.placed.append(pod.key)
 
 
+class StorageHistory:
+    """Nodes in zones and of models with quotas, which attach few or many volumes."""
+
+    DISKS, NAMES = "disks.example.com", tuple(f"n{n}" for n in range(12))
+    end_pod = History.end_pod
+
+    def __init__(self, seed):
+        self.chance, self.cluster, self.placed = random.Random(seed), Cluster(gpu=gpu_resource()), []
+        models = [{"name": one, "quota": 5, "limit": 12, "nodeSelector": {"model": one}} for one in "ab"]
+        in_a = [{"matchLabelExpressions": [{"key": storage.ZONE, "values": ["a"]}]}]
+        self.put(
+            manifests.device_class(gpu_worlds.GPU_CLASS, f'device.driver == "{DRIVER}"'),
+            gpu_worlds.queue("limited", {"quota": 10, "spec": {"deviceResources": models}}),
+            gpu_worlds.queue("free", {"quota": 10, "spec": {"deviceResources": [{"name": "b", "quota": 4}]}}),
+            storage.csi_driver(self.DISKS, preventPodSchedulingIfMissing=True),
+            storage.storage_class("anywhere", self.DISKS),
+            storage.storage_class("in-a", self.DISKS, allowedTopologies=in_a),
+        )
+        self.bound("shared")
+        for name in self.NAMES:
+            self.put_node(name)
+            self.put_limit(name)
+            self.cluster.apply(gpus(name, 4, {}))
+
+    def put(self, *made):
+        for one in made:
+            self.cluster.apply(read(one))
+
+    def put_node(self, name):
+        labels = {storage.ZONE: self.chance.choice("ab"), "model": self.chance.choice("aabc")}
+        self.put(manifests.node(name, labels=labels, resources={"cpu": "8", "memory": "64Gi"}))
+
+    def put_limit(self, name):
+        if limit := self.chance.choice([0, 1, 3, 4, 5, 5, 64]):
+            self.put(storage.csi_node(name, {self.DISKS: limit}))
+        else:
+            self.cluster.remove(CSINode, ObjectKey("", name))
+
+    def claim(self, name, storage_class, **spec):
+        made = storage.volume_claim(name, storage_class, **spec)
+        made["metadata"] |= {"namespace": "default", "annotations": {"pv.kubernetes.io/bind-completed": "yes"}}
+        self.put(made)
+        return name
+
+    def bound(self, name, zone="", labelled=""):
+        where = {"nodeAffinity": storage.accessible_from(storage.ZONE, zone)} if zone else {}
+        volume = storage.csi_volume(name, "anywhere", self.DISKS, **where)
+        volume["metadata"]["labels"] = {storage.ZONE: labelled} if labelled else {}
+        self.put(volume)
+        return self.claim(name, "anywhere", volumeName=name)
+
+    def next_pod(self, name):
+        choice = self.chance.choice
+        choice([self.put_node, self.put_limit, self.end_pod])(choice(self.NAMES))
+        ways = (
+            lambda _: "shared",
+            lambda own: self.claim(own, choice(["anywhere", "in-a"])),
+            lambda own: self.bound(own, zone=choice("abc")),
+            lambda own: self.bound(own, labelled=choice("ab")),
+        )
+        volumes = storage.mounts(*(choice(ways)(f"{name}-{n}") for n in range(choice([0, 1, 1, 2, 3]))))
+        request = manifests.request("gpu", gpu_worlds.GPU_CLASS, count=choice([1, 1, 4]))
+        pod = add_pod(self.cluster, name, choice([1, 3, 7]), request, volumes=volumes)
+        labels = {gpu_worlds.LABELS["queue"]: choice(["free", "free", "limited"])}
+        self.cluster.apply(replace(pod, metadata=replace(pod.metadata, labels=labels)))
+        return self.cluster.pod(pod.key)
+
+
+@pytest.mark.parametrize("seed", range(sample_size(8)))
+def test_groups_judge_pods_with_zonal_volumes_and_quotas_by_model_as_a_look_at_every_node_does(seed):
+    history, judged = StorageHistory(seed), 0
+    cluster = history.cluster
+    for number in range(80):
+        pod = history.next_pod(f"p{number}")
+        if found := judge_by_signature(cluster.node_signatures, present_class(cluster, pod), BUDGET):
+            judged += 1
+            assert found[0] == by_every_node(cluster, pod), number
+        if isinstance(place(cluster, pod), Assignment):
+            history.placed.append(pod.key)
+    assert judged > 40
+
+
 def fleet(nodes, profile=PACK):
     cluster = new_cluster(profile)
     for name in (f"n{number:03}" for number in range(nodes)):
@@ -218,6 +305,29 @@ def test_mixed_pods_cost_a_few_scores_each_however_many_nodes_and_classes_there_
     assert 100 < sum(not isinstance(one, Assignment) for one in outcomes) < 400
     assert len(scored) < 4 * len(pods)
     assert not any(len(present_class(cluster, one.pod).ranking) for one in outcomes if not isinstance(one, Assignment))
+
+
+def test_a_filter_is_asked_once_for_all_nodes_that_differ_only_in_room(monkeypatch):
+    cluster, asked = fleet(FEW_NODES + 1), []
+    for number, name in enumerate(cluster.nodes):
+        place(cluster, add_pod(cluster, f"p{number}", 1, memory=number + 1), NodeHints(nominated=(name,)))
+    monkeypatch.setattr(NodeSelectorRule, "filter", lambda _rule, _prepared, host: asked.append(host))
+
+    place(cluster, add_pod(cluster, "a", 1, share(500), nodeSelector={"zone": "a"}))
+
+    assert len(asked) < 4
+
+
+def test_a_run_of_pods_with_volumes_keeps_to_the_limit_of_each_node():
+    history = StorageHistory(0)
+    cluster = history.cluster
+    for name, limit in zip(history.NAMES, [64, 64, *[4] * 10], strict=True):
+        history.put(storage.csi_node(name, {history.DISKS: limit}))
+    pods = [add_pod(cluster, f"p{n}", 1, volumes=storage.mounts(history.claim(f"c{n}", "anywhere"))) for n in range(30)]
+
+    nodes = Counter(place(cluster, pod).node for pod in pods)
+
+    assert max(count for node, count in nodes.items() if node not in {"n0", "n1"}) == 4
 
 
 def test_a_class_that_groups_refused_still_knows_which_nodes_could_help():
