@@ -114,7 +114,7 @@ class BackoffIndex:
         backoffs: list[TypeBackoff] = []
         for number, machine in enumerate(table.machines):
             value = self._cluster.inventory.instance_type(machine.instance_type)
-            if value is not None:
+            if value is not None and (self._failed or any(value.status.backoff_ends())):
                 backoffs += (
                     TypeBackoff(
                         machine=1 << number, name=value.name, failure=failure, until=until, offering=one, answer=answer

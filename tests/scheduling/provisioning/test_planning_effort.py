@@ -6,8 +6,10 @@ from collections.abc import Callable
 import pytest
 
 from dra_builders.shorthand import Json
+from dra_cases.call_counts import calls_to
 from dra_cases.turns import Play
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.model.crds.instancetypes import InstanceTypeStatus
 from dra_scheduling.provisioning import PlanOptions, ProvisioningResult, plan
 from dra_scheduling.provisioning.planner import plan_in_steps
 from dra_scheduling.state.assignments import OutOfBudget
@@ -164,3 +166,10 @@ def test_affinity_and_spread_cost_a_few_questions_for_each_pod(terms: Json, clas
 
     assert len(result.nominations) == len(pods)
     assert result.questions <= 4 * len(pods)
+
+
+def test_a_plan_reads_no_back_offs_of_types_that_never_failed() -> None:
+    play = Play()
+    play.add({"pools": {"default": {}}, "types": {"a": {}, "b": {}}, "pods": {"p": {}}})
+
+    assert calls_to(lambda: plan(play.cluster, play.cluster.pending()), InstanceTypeStatus.row) == [0]

@@ -202,7 +202,7 @@ class InstanceTypeStatus(Value, frozen=True):
 
     def backoff_ends(self) -> tuple[str, ...]:
         """Return when the last back-off of each kind ends; empty where there was none."""
-        return tuple(self.row(failure)[1] for failure in Failure)
+        return self.registration_retry_after, self.retry_after, self.launch_retry_after
 
 
 class InstanceType(ClusterScopedObject, frozen=True):
