@@ -11,6 +11,7 @@ from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.pending.scheduling_queue import JobHeap, SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE, JobPositions, JobSortKey, SortKey, sort_key_of, sorted_pods
 from dra_scheduling.cycle.pending.user_turns import Turn, UserHeap, turn_of, with_pod
+from dra_scheduling.cycle.search_policy import is_far_behind
 from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
@@ -45,7 +46,7 @@ class JobOrder:
         self._touched = queue.touched_queues
         """The queues whose next job the serving order may not know."""
         self._serving: ServingOrder | None = None
-        self._tree_revision = self._mark = 0
+        self._serving_terms, self._mark = (0, False), 0
         self.pods_left = 0
         """How many pods the last `take` has left of its limit."""
 
@@ -162,8 +163,12 @@ class JobOrder:
         self._mark, charged = self._cluster.charges.touched_since(self._mark)
         queues = self._touched.union(charged)
         self._touched.clear()
-        if self._serving is None or self._tree_revision != table.tree.revision:
-            self._serving, self._tree_revision = ServingOrder(table), table.tree.revision
+        # A job within its quota gets room in any case. If its department is above its share, it would first wait for
+        # all refusals of the other departments, which after a restart is the whole backlog.
+        is_behind = is_far_behind(len(self._queue.round.tried), self._queue.depth.ready)
+        terms = table.tree.revision, is_behind
+        if self._serving is None or self._serving_terms != terms:
+            self._serving, self._serving_terms = ServingOrder(table, is_quota_first=is_behind), terms
             queues = {*self._ready, *self._delayed}
         self._serving.update(table, {queue: self._next_demand(queue, decided) for queue in sorted(queues)})
         return self._serving

@@ -19,6 +19,7 @@ from dra_scheduling.cycle.events import BindRequestWrite, ObjectChanged, WriteRe
 from dra_scheduling.cycle.pending.job_order import EARLY_REFUSALS
 from dra_scheduling.cycle.pending.scheduling_queue import PROMPT_TRIES
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.cycle.search_policy import CROWD, LONG_ROUND
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.crds.queues import Queue, QueueStatus
 from dra_scheduling.model.ids import ObjectKey
@@ -61,6 +62,31 @@ def test_a_department_gains_nothing_by_having_more_queues() -> None:
     loop.add(*map(queue, ("d", "d/a", "d/b", "c")), pods={name: pod(name, count=8) for name in "abc"})
 
     assert Counter(name[0] for name in loop.placed()) == {"a": 2, "b": 2, "c": 4}
+
+
+def refusals_ahead_of_a_job_within_quota(backlog: int) -> int:
+    """Its department has all GPUs. Another one has a backlog that may evict nobody.
+
+    The pods share a namespace, and are listed before the Queues, as they may be after a restart.
+    """
+    loop = OneNode(8)
+    queues = queue("x", 4), queue("x/a", 4), queue("y", 4), queue("y/b", 2), queue("y/c", 2)
+    waiting = pod("a", count=backlog, asks={GPU: 5}, spec={"preemptionPolicy": "Never"})
+    loop.add(*queues, pods={"b": pod("b", count=8, runs="n"), "a": waiting, "c": pod("c")})
+    refused = 0
+    while not (decisions := loop.decide(100)).promises:
+        assert decisions.outcomes
+        refused += len(decisions.outcomes)
+    return refused
+
+
+@pytest.mark.parametrize("backlog", [4 * LONG_ROUND, CROWD + LONG_ROUND])
+def test_a_job_within_quota_does_not_wait_for_the_refusal_of_another_departments_backlog(backlog: int) -> None:
+    assert refusals_ahead_of_a_job_within_quota(backlog) < LONG_ROUND + 8
+
+
+def test_behind_a_short_backlog_the_department_that_is_further_below_its_share_goes_first() -> None:
+    assert refusals_ahead_of_a_job_within_quota(2 * LONG_ROUND) == 2 * LONG_ROUND
 
 
 def test_a_pod_that_was_refused_often_does_not_lose_its_attempt_to_new_pods() -> None:
