@@ -62,7 +62,7 @@ def class_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass |
 
 
 def nodes_that_may_help(cluster: Cluster, pod: Pod, changes: Mapping[str, ClusterEvent]) -> Iterator[str]:
-    """Yield the nodes that could take the pod after changes of these kinds, by node, as they were last judged."""
+    """Yield the nodes that could take the pod after changes of these kinds, by node."""
     pod_class = present_class(cluster, pod)
     if changes and not isinstance(pod_class, Refusal):
         yield from helped_by(cluster.node_signatures, pod_class, changes)

@@ -11,7 +11,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.ranking.node_ranking import Evaluate, Summary, Verdict
+from dra_scheduling.fit.ranking.node_ranking import Evaluate, Summary, Verdict, may_change
 from dra_scheduling.fit.ranking.node_signatures import SignatureIndex
 from dra_scheduling.fit.ranking.runs import RunAnswer
 from dra_scheduling.fit.ranking.signature_ranking import judge_by_signature
@@ -49,11 +49,11 @@ def _unless_asked(asked: RunAnswer, evaluator: Evaluator, node: str) -> Verdict 
 
 
 def helped_by(index: SignatureIndex, pod_class: PodClass, changes: Mapping[str, ClusterEvent]) -> Iterator[str]:
-    """Yield the nodes that could take the class after changes of these kinds, by node, as they were last judged."""
+    """Yield the nodes that could take the class after changes of these kinds, by node."""
     scores = (pod_class.local or pod_class).by_signature
-    if scores is not None and scores.is_ahead:
-        # Groups keep no verdict by node.
-        scores.is_ahead = False
-        evaluator = Evaluator(pod_class, index.nodes, index.devices, changes=index.changes)
-        pod_class.ranking.refresh(index.nodes, index.changes, evaluator.evaluate)
-    yield from (node for node, change in changes.items() if pod_class.ranking.may_be_changed(node, change))
+    if scores is None or not scores.has_judged:
+        yield from (node for node, change in changes.items() if pod_class.ranking.may_be_changed(node, change))
+        return
+    # Groups keep no verdict by node. A ranking would ask all nodes, for each of the many classes of a backlog.
+    evaluate = Evaluator(pod_class, index.nodes, index.devices, changes=index.changes).evaluate
+    yield from (node for node, change in changes.items() if may_change(evaluate(node), change))

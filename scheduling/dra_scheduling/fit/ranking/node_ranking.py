@@ -49,6 +49,11 @@ Evaluate = Callable[[str], Verdict | None]
 """Asks a node by name; None where there is no such node any more."""
 
 
+def may_change(verdict: Verdict | None, change: ClusterEvent) -> bool:
+    """Whether a node with this verdict could take the pod class after a change of these kinds."""
+    return verdict is None or type(verdict) is Fit or bool(verdict.refusal.wake & change)
+
+
 class Summary(msgspec.Struct, frozen=True):
     """Why no node takes the pod class: folded refusals, what could help, and whether a search ended without knowing."""
 
@@ -227,8 +232,7 @@ class Ranking:
         """Whether a change of these kinds could make the node take the pod class; so it may where nothing is known."""
         if self._only is not None and node not in self._only.names:
             return False
-        verdict = self._refusals.get(node)
-        return verdict is None or bool(verdict.refusal.wake & change)
+        return may_change(self._refusals.get(node), change)
 
     def summary(self) -> Summary:
         """Return why no node takes the pod class; asked for only when `best` has none."""

@@ -60,7 +60,7 @@ class SignatureRanking:
         self._index, self._class, self._scores, self._steps = kinds, pod_class, scores, 0
         self._budget = SearchBudget(steps=budget.steps, each=min(budget.each, EASY_STEPS), is_late=budget.is_late)
         self._evaluator = Evaluator(pod_class, kinds.nodes, kinds.devices, self._budget)
-        scores.is_ahead = True
+        scores.has_judged = True
         needs = self._needs_by_offer()
         for need, _ in needs:
             if isinstance(need, ExtendedNeed) and not kinds.serves(scores, need.query):

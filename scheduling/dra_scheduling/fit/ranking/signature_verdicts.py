@@ -59,7 +59,7 @@ class GroupAnswers(GroupVerdicts):
 class GroupScores:
     """The verdicts of one class: of its filters, and of its scores. Its rules read the `labels` of nodes."""
 
-    __slots__ = ("filtered", "heaps", "is_ahead", "is_by_node", "kept", "labels", "late", "scored", "told_apart")
+    __slots__ = ("filtered", "has_judged", "heaps", "is_by_node", "kept", "labels", "late", "scored", "told_apart")
 
     def __init__(self, labels: frozenset[str], *, is_by_node: bool) -> None:
         self.labels = labels
@@ -67,8 +67,8 @@ class GroupScores:
         """Whether nodes of one group may have different scores."""
         self.told_apart: tuple[ClaimQuery | None, ...] = ()
         """The claims with which groups differ in all that the class reads."""
-        self.is_ahead = False
-        """Whether groups have judged the class since its `Ranking` was last read as it stood."""
+        self.has_judged = False
+        """Whether groups have judged the class at all, so that its `Ranking` may be behind."""
         self.filtered, self.scored = GroupVerdicts(), GroupVerdicts()
         self.late: GroupMask = 0
         """Those of the refused groups whose filter `follows_room`."""

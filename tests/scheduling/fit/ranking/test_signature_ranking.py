@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from dra_builders import gpu_worlds, manifests
 from dra_builders import storage_manifests as storage
+from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import gpu_resource
 from dra_cases.sampling import sample_size
 from dra_scheduling.allocation.allocator import allocate, fulfil
@@ -337,6 +338,15 @@ def test_a_class_that_groups_refused_still_knows_which_nodes_could_help():
     pod = add_pod(cluster, "second", 40)
     assert place(cluster, pod).wake & ClusterEvent.ROOM
     assert list(nodes_that_may_help(cluster, pod, dict.fromkeys(cluster.nodes, ClusterEvent.ROOM))) == ["large"]
+
+
+def test_only_the_nodes_in_question_are_asked_whether_they_could_help():
+    cluster = fleet(FEW_NODES + 1)
+    pod = add_pod(cluster, "large", 40)
+    assert not isinstance(place(cluster, pod), Assignment)
+    helping = nodes_that_may_help(cluster, pod, dict.fromkeys(("n000", "n001"), ClusterEvent.ROOM))
+
+    assert calls_to(lambda: list(helping), Evaluator.evaluate) == [2]
 
 
 def test_a_nominated_node_comes_before_the_best_kind():
