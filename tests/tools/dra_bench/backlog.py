@@ -51,6 +51,8 @@ class Backlog(msgspec.Struct, frozen=True):
     """After so many seconds the start counts as over, even if the scheduler has not caught up."""
     settle: float = 60
     """The seconds from then until jobs begin to arrive and end."""
+    teams: int = 0
+    """Without any, there is one for every ten nodes."""
 
     @property
     def name(self) -> str:
@@ -102,7 +104,8 @@ class BacklogPlay:
         replica: type[Replica] = TimedReplica,
         traits: Sequence[type[Trait]] = (),
     ) -> None:
-        workload = BacklogWorkload(row.nodes // row.shards, row.waiting // row.shards, shapes_of(traces), seed)
+        nodes, waiting = row.nodes // row.shards, row.waiting // row.shards
+        workload = BacklogWorkload(nodes, waiting, shapes_of(traces), seed, row.teams)
         self.row, self.seed, self.site = row, seed, BacklogSite(workload, traits)
         self.others = Replica(self.site.network, "others", Random(seed), {"DRA_ROLES": "binder,podgroups", **ALONE})
         self.scheduler = replica(self.site.network, "scheduler", Random(seed), {"DRA_ROLES": "scheduler", **ALONE})
@@ -111,17 +114,24 @@ class BacklogPlay:
 
     async def start(self) -> tuple[float, float]:
         """Start the scheduler; return the seconds until the jobs within quota, and until all, have had a decision."""
-        site = self.site
-        for job in site.workload.owed:
-            site.submit(job, is_owed=True)
-        began = site.loop.now
-        self.scheduler.start()
-        latest = began + (self.row.longest_start or math.inf)
-        await self._until(lambda: (_gauge("waiting") and not _gauge("ready")) or site.loop.now > latest, 0.1)
-        restart = site.loop.now - began
+        site, restart = self.site, await self.restart()
         await asyncio.sleep(SETTLE_SECONDS if self.row.is_quiet else self.row.settle)
         first_waits, site.quota_waits, site.refills = site.quota_waits, [], []
         return max(first_waits, default=0.0), restart
+
+    async def restart(self) -> float:
+        """Submit the jobs within quota and start the scheduler; return the seconds until it has caught up."""
+        for job in self.site.workload.owed:
+            self.site.submit(job, is_owed=True)
+        self.scheduler.start()
+        return await self.caught_up(self.row.longest_start or math.inf)
+
+    async def caught_up(self, longest: float) -> float:
+        """Return the seconds until the scheduler has taken in what there is, and no pod is ready for an attempt."""
+        loop, began = self.site.loop, self.site.loop.now
+        await asyncio.sleep(0.1)
+        await self._until(lambda: (_gauge("waiting") and not _gauge("ready")) or loop.now > began + longest, 0.1)
+        return loop.now - began
 
     async def measured(self, minutes: float, profile: PlayProfile | None = None) -> Carried:
         """Play for so many minutes, or without any until `ENDS` jobs have ended."""
@@ -133,7 +143,7 @@ class BacklogPlay:
         restart_quota, restart = await self.start()
         minutes = minutes or QUIET_MINUTES * self.row.is_quiet
         scheduler.spent.longest_turn, scheduler.profile = 0.0, profile
-        began, before, counts = site.loop.now, copy(scheduler.spent), (_attempts(), self.writes, site.evictions)
+        began, before, counts = site.loop.now, copy(scheduler.spent), (attempts(), self.writes, site.evictions)
         forks = scheduler.forks
         if not self.row.is_quiet:
             site.begin()
@@ -144,22 +154,20 @@ class BacklogPlay:
 
         with profile or nullcontext():
             await self._until(is_over, 5.0)
-        spent, part = scheduler.spent, -(-len(mib) // PARTS)
+        part = -(-len(mib) // PARTS)
         return Carried(
             row=self.row,
             seed=self.seed,
             minutes=(site.loop.now - began) / 60,
             ends=site.ends,
-            spent=CpuSeconds(
-                spent.own - before.own, spent.turns - before.turns, spent.copies - before.copies, spent.longest_turn
-            ),
-            attempts=_attempts() - counts[0],
+            spent=scheduler.spent.since(before),
+            attempts=attempts() - counts[0],
             forks=scheduler.forks - forks,
             writes=self.writes - counts[1],
             evictions=site.evictions - counts[2],
             use=site.use,
             quota_waits=site.quota_waits,
-            unplaced=sum(since < site.loop.now - 5.0 for since in site.owed.values()),
+            unplaced=site.unplaced,
             refills=site.refills,
             restart_quota=restart_quota,
             restart=restart,
@@ -180,7 +188,8 @@ def _gauge(state: str) -> float:
     return next((one.value for one in metrics.QUEUE.collect()[0].samples if state in one.labels.values()), 0.0)
 
 
-def _attempts() -> int:
+def attempts() -> int:
+    """Return how many pods have had an attempt in this process."""
     return round(sum(one.value for one in metrics.OUTCOMES.collect()[0].samples if one.name.endswith("_total")))
 
 

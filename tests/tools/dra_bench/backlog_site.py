@@ -71,6 +71,11 @@ class BacklogControllers(ABC):
         """The part of the GPUs that running pods have."""
         return sum(one.job.cards * len(one.running) for one in self._runs.values()) / (GPUS * self.mix.gpu_nodes)
 
+    @property
+    def unplaced(self) -> int:
+        """How many jobs within quota have waited for five seconds, and still have no BindRequest."""
+        return sum(since < self.loop.now - 5.0 for since in self.owed.values())
+
     def begin(self) -> None:
         """Let jobs arrive and end from now on."""
         self._has_begun = True
@@ -223,6 +228,16 @@ class BacklogSite(BacklogControllers):
         super().begin()
         for trait in self.mix.traits:
             trait.begin(self)
+
+    def lose_node(self, name: str) -> None:
+        """Delete a node with its slice and pods, as the controllers do once its machine is gone."""
+        for kind in ("Node", "ResourceSlice"):
+            self.stored.delete(self.stored.get(kind, "", name))
+        for pod in [pod for pod in self.stored.of("Pod").values() if pod["spec"].get("nodeName") == name]:
+            if run := self._runs.get(pod["metadata"]["labels"]["app"]):
+                run.running.discard(pod["metadata"]["name"])
+                self._time(run)
+            self.stored.delete(pod, grace=0)
 
     def _put_old(self, raw: Json, since: str) -> Json:
         return self.stored.server.put(raw | {"metadata": raw["metadata"] | {"creationTimestamp": since}})

@@ -110,9 +110,9 @@ class BacklogJob(msgspec.Struct, frozen=True, kw_only=True):
 class BacklogWorkload:
     """The same seed gives the same cluster."""
 
-    def __init__(self, nodes: int, waiting: int, shapes: Shapes, seed: int) -> None:
+    def __init__(self, nodes: int, waiting: int, shapes: Shapes, seed: int, teams: int = 0) -> None:
         self.nodes, self._shapes, self._dice, self._numbers = nodes, shapes, Random(seed), count()
-        self.seed, self.teams = seed, _teams(nodes)
+        self.seed, self.teams = seed, _teams(nodes, teams or max(nodes // 10, 3))
         self._quiet = [one for one in self.teams if one.is_quiet]
         self._borrowers = [one for one in self.teams if not one.is_quiet]
         self._free = [GPUS] * nodes
@@ -212,12 +212,12 @@ class BacklogWorkload:
         return ()
 
 
-def _teams(nodes: int) -> list[Team]:
+def _teams(nodes: int, number: int) -> list[Team]:
     """Return teams whose quotas fall with their rank, and add up to the cluster."""
-    weights = [rank**-0.7 for rank in range(1, max(nodes // 10, 3) + 1)]
+    weights = [rank**-0.7 for rank in range(1, number + 1)]
     quotas = [int(GPUS * nodes * one / sum(weights)) for one in weights]
     quotas[0] += GPUS * nodes - sum(quotas)
-    departments = max(nodes // 50, 2)
+    departments = max(number // 5, 2)
     return [
         Team(f"team-{rank}", f"department-{rank % departments}", quota, rank % 3 == 2)
         for rank, quota in enumerate(quotas)

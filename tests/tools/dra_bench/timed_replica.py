@@ -7,7 +7,7 @@ time on the clock.
 import queue
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from random import Random
 from typing import Any
 
@@ -29,6 +29,11 @@ class CpuSeconds:
     longest_turn: float = 0.0
     longest_copy: float = 0.0
     """Of those whose result was taken."""
+
+    def since(self, before: CpuSeconds) -> CpuSeconds:
+        """Return what was spent since then. The longest times stay."""
+        own, turns, copies = self.own - before.own, self.turns - before.turns, self.copies - before.copies
+        return replace(self, own=own, turns=turns, copies=copies)
 
 
 class _TimedLoop(ProcessLoop):
