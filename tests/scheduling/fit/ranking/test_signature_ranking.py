@@ -324,7 +324,8 @@ def test_a_run_of_pods_with_volumes_keeps_to_the_limit_of_each_node():
     cluster = history.cluster
     for name, limit in zip(history.NAMES, [64, 64, *[4] * 10], strict=True):
         history.put(storage.csi_node(name, {history.DISKS: limit}))
-    pods = [add_pod(cluster, f"p{n}", 1, volumes=storage.mounts(history.claim(f"c{n}", "anywhere"))) for n in range(30)]
+    disks = storage.mounts(*(history.claim(f"c{number}", "anywhere") for number in range(30)))
+    pods = [add_pod(cluster, f"p{number}", 1, volumes=[disk | {"name": "data"}]) for number, disk in enumerate(disks)]
 
     nodes = Counter(place(cluster, pod).node for pod in pods)
 
