@@ -2,9 +2,11 @@
 
 import pytest
 
+from dra_cases.call_counts import calls_to
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
 from dra_loop.decide_pods import decide_pods
+from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cycle.nodes.autoscaler_demand import COUNTED_SECONDS, AutoscalerDemand, queue_reason
 from dra_scheduling.model.crds.holds import GANG_NODE, Beneficiary, Hold
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
@@ -27,6 +29,7 @@ QUOTAS = {
     "q": {"quota": 1, "limit": 2, "parent": "top"},
     "other": {"quota": 1, "parent": "top"},
     "free": 0,
+    "ample": {"quota": 0, "limit": 100},
 }
 
 
@@ -61,6 +64,14 @@ def test_the_next_pod_asks_once_an_earlier_one_is_gone_or_has_asked_in_vain():
 
     assert [stays, cluster.pending()[1]] == asking(cluster, demand, 1.0)
     assert asking(cluster, demand, 1.0 + COUNTED_SECONDS) == list(cluster.pending()[2:4])
+
+
+def test_a_review_changes_no_sums_of_queues_with_ample_room():
+    cluster = full_cluster({"pods": {"p": {"count": 3, "queue": "ample"}, "z": {"gpus": 2, "queue": "ample"}}})
+    demand = AutoscalerDemand(cluster)
+    asking(cluster, demand)
+
+    assert calls_to(lambda: demand.review(1.0), QueueSums.replace) == [0]
 
 
 def test_a_large_pod_gets_a_turn_between_small_ones_whose_turns_never_end_together():

@@ -182,6 +182,9 @@ class AutoscalerDemand:
         """Stop the newest requests for which there is no room any more."""
         while line.asking:
             request = next(reversed(line.asking))
+            # Mostly there is room even if it counts twice, and changing the sums costs more than asking.
+            if self._may_ask(request, self._sums):
+                return
             self._sums.replace(line.entry, None)
             may_stay = self._may_ask(request, self._sums)
             self._sums.replace(None, line.entry)
