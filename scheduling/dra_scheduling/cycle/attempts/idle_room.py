@@ -4,7 +4,7 @@ The count can only prove that a job does not fit. It asks no node's rules, so it
 Partitions and shares are counted for each sort of request, since the rest of a card is room only for some.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from itertools import islice
 from math import inf
 from typing import NamedTuple
@@ -12,16 +12,16 @@ from typing import NamedTuple
 from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.queue_state import IdleNode, IdleRoomState
-from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.reserved_devices import left_over
-from dra_scheduling.gangs.node_counts import Wanted, idle_devices, needs_of, plugin_devices, wanted_by
+from dra_scheduling.gangs.node_counts import Wanted, idle_devices, needs_of, wanted_by
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.change_log import Everything
 from dra_scheduling.victims.consolidation import freed_devices
-from dra_scheduling.victims.occupants import Occupant
+from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.search.bounds import PodDemand
 from dra_scheduling.victims.search.device_gaps import KEPT_WANTED, DeviceGaps
+from dra_scheduling.victims.search.part_room import PartCounts, most_devices
 
 FEW_NODES = 128
 
@@ -59,13 +59,11 @@ class IdleRoom:
     waiting job a precheck for this same room.
     """
 
-    def __init__(self, cluster: Cluster, state: IdleRoomState) -> None:
-        self._cluster, self._state = cluster, state
+    def __init__(self, cluster: Cluster, state: IdleRoomState, occupants: Callable[[], Occupants]) -> None:
+        self._cluster, self._state, self._occupants = cluster, state, occupants
         self._cursor = -1
         self._answers: dict[tuple[PodSizes, bool], bool] = {}
         self._usable: dict[Wanted, dict[str, IdleNode]] = {}
-        self._parts: dict[str, dict[Wanted, int | None]] = {}
-        """By node with partitions or shares, how many it has for each sort of request."""
         self._left_over: dict[str, tuple[Hold, dict[Wanted, int | None]]] = {}
         """By reserved node, its hold, and what that leaves to the pods which it keeps out."""
 
@@ -77,7 +75,6 @@ class IdleRoom:
         for name in {*cluster.nodes, *known} if changed is Everything.EVERYTHING else changed.union(moved):
             self._left_over.pop(name, None)
             before, now = known.get(name), self._read(name)
-            self._parts.pop(name, None)
             # No count shows that a partition or share has come free.
             is_uncounted = now is not None and now.devices is None
             if now == before and not is_uncounted:
@@ -102,7 +99,6 @@ class IdleRoom:
         """Forget all nodes, so that the next `look` marks each as fresh."""
         self._cursor = -1
         self._usable.clear()
-        self._parts.clear()
         self._left_over.clear()
         self._state.nodes.clear()
         self._state.fresh.clear()
@@ -135,29 +131,23 @@ class IdleRoom:
         if known is None or known[0] is not hold:
             known = self._left_over[hold.node] = hold, {}
         if wanted not in known[1]:
+            state = cluster.nodes[hold.node]
             ledger = left_over(cluster.reservations, hold.reservation, cluster.ledger) if hold.reservation else None
-            keep_bounded(known[1], wanted, self._count(hold.node, wanted, ledger), KEPT_WANTED)
+            if (devices := idle_devices(cluster, state, ledger)) is None:
+                devices = _number(most_devices(state, DeviceGaps.on(cluster, hold.node, wanted, ledger)))
+            keep_bounded(known[1], wanted, devices, KEPT_WANTED)
         return self._state.nodes[hold.node]._replace(devices=known[1][wanted])
 
     def _nodes_for(self, wanted: Wanted) -> dict[str, IdleNode]:
         """Return the nodes with idle devices, as pods see them that want these."""
         if (found := self._usable.get(wanted)) is None:
-            found = keep_bounded(self._usable, wanted, dict(self._state.nodes), KEPT_WANTED)
-            for name in [name for name, idle in found.items() if idle.devices is None]:
-                if wanted not in (known := self._parts.setdefault(name, {})):
-                    keep_bounded(known, wanted, self._count(name, wanted), KEPT_WANTED)
-                if known[wanted] == 0:
-                    del found[name]
-                else:
-                    found[name] = found[name]._replace(devices=known[wanted])
+            found = dict(self._state.nodes)
+            if uncounted := {name: idle for name, idle in found.items() if idle.devices is None}:
+                (occupants := self._occupants()).refresh(only_new=uncounted)
+                found |= with_parts(uncounted, PartCounts(occupants, frozenset()), wanted)
+                found = {name: idle for name, idle in found.items() if idle.devices != 0}
+            keep_bounded(self._usable, wanted, found, KEPT_WANTED)
         return found
-
-    def _count(self, name: str, wanted: Wanted, ledger: Ledger | None = None) -> int | None:
-        cluster, state = self._cluster, self._cluster.nodes[name]
-        if (whole := idle_devices(cluster, state, ledger)) is not None:
-            return whole
-        gaps = DeviceGaps.on(cluster, name, wanted, ledger)
-        return plugin_devices(state.free) + int(served) if gaps and (served := gaps.served({})) < inf else None
 
     def few_nodes(self, sizes: PodSizes) -> list[str] | None:
         """Return the nodes that may take one such pod; None if there are many, or before the first look."""
@@ -195,6 +185,16 @@ class IdleRoom:
     def _reservation_on(self, name: str) -> int:
         hold = self._cluster.reservations.on(name)
         return hold.reservation.terms.number + 1 if hold and hold.reservation else 0
+
+
+def with_parts(nodes: Mapping[str, IdleNode], counts: PartCounts, wanted: Wanted) -> Iterator[tuple[str, IdleNode]]:
+    """Yield the nodes, with the partitions and shares counted for pods that want these devices."""
+    for name, idle in nodes.items():
+        yield name, idle._replace(devices=_number(counts.on(name, wanted))) if idle.devices is None else idle
+
+
+def _number(devices: float) -> int | None:
+    return int(devices) if devices < inf else None
 
 
 def has_room(sizes: PodSizes, nodes: Iterable[IdleNode]) -> bool:

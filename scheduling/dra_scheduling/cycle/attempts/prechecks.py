@@ -19,24 +19,23 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import bare_class
-from dra_scheduling.cycle.attempts.idle_room import IdleRoom, PodSizes, has_room, sizes_of
+from dra_scheduling.cycle.attempts.idle_room import IdleRoom, PodSizes, has_room, sizes_of, with_parts
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
-from dra_scheduling.cycle.pending.queue_state import IdleNode, IdleRoomState, QueueEntry
+from dra_scheduling.cycle.pending.queue_state import IdleNode, QueueEntry
 from dra_scheduling.cycle.pending.waiting_sets import WaitingLine, WaitingSet, WaitingSets
 from dra_scheduling.cycle.search_policy import POD_STEPS, UNFINISHED_SECONDS
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking.node_ranking import Refused as RefusedNode
-from dra_scheduling.gangs.node_counts import Wanted
 from dra_scheduling.gangs.node_room import NodeRoom
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from dra_scheduling.victims.actions import may_join_moves
 from dra_scheduling.victims.occupants import VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor, with_present_quota
-from dra_scheduling.victims.search.part_room import devices_without
+from dra_scheduling.victims.search.part_room import PartCounts
 from dra_scheduling.volumes.pod_volumes import volume_places
 
 NO_MORE = QueueSums()
@@ -70,11 +69,9 @@ class _Ask(NamedTuple):
 class Prechecks:
     """The prechecks for the first jobs of sets. Sets that differ only in part share that part of the answer."""
 
-    def __init__(self, cluster: Cluster, preemption: Preemption, idle: IdleRoom | None = None) -> None:
-        self._cluster, self._preemption, self._idle = cluster, preemption, idle or IdleRoom(cluster, IdleRoomState())
+    def __init__(self, cluster: Cluster, preemption: Preemption, idle: IdleRoom) -> None:
+        self._cluster, self._preemption, self._idle = cluster, preemption, idle
         self._freeable: dict[frozenset[VictimAttributes], dict[str, IdleNode]] = {}
-        self._freeable_for: dict[Hashable, list[IdleNode]] = {}
-        """The same with the partitions and shares counted, for each sort of request."""
         self._movers: dict[Hashable, bool] = {}
         self._searchers: dict[Hashable, WaitingSet] = {}
         """The set that searches for all of its line that ask for as many of the same devices."""
@@ -103,7 +100,6 @@ class Prechecks:
         self._room.clear()
         self._rights.clear()
         self._freeable.clear()
-        self._freeable_for.clear()
         self._movers.clear()
         self._searchers.clear()
         self._smallest.clear()
@@ -173,7 +169,7 @@ class Prechecks:
         kinds = frozenset(kind for one in rights if not one.has_moves for kind in one.tiers)
         if kinds not in self._freeable:
             self._freeable[kinds] = self._idle.without(self._preemption.occupants.having(kinds))
-        needs_moves = not all(has_room(one, self._without(kinds, one.wanted)) for one in ask.sizes)
+        needs_moves = not all(self._has_room_without(kinds, one) for one in ask.sizes)
         if needs_moves and not self._may_move(ask, self._freeable[kinds].values()):
             return False
         if (
@@ -184,21 +180,10 @@ class Prechecks:
             return False
         return self._searchers.setdefault((group, needs_moves), equal) is equal or (is_smallest and not needs_moves)
 
-    def _without(self, kinds: frozenset[VictimAttributes], wanted: Wanted) -> list[IdleNode]:
-        """Return the room for pods that want these devices, once all pods with these attributes are gone."""
-        occupants = self._preemption.occupants
-
-        def counted(node: str, idle: IdleNode) -> IdleNode:
-            most = devices_without(
-                occupants, node, wanted, [pod for pod in occupants.on[node] if pod.attributes in kinds]
-            )
-            return idle._replace(devices=int(most)) if most < inf else idle
-
-        if (found := self._freeable_for.get((kinds, wanted))) is None:
-            nodes = self._freeable[kinds].items()
-            found = [counted(node, idle) if idle.devices is None else idle for node, idle in nodes]
-            self._freeable_for[kinds, wanted] = found
-        return found
+    def _has_room_without(self, kinds: frozenset[VictimAttributes], sizes: PodSizes) -> bool:
+        """Whether such pods may fit once all pods with these attributes are gone."""
+        nodes = with_parts(self._freeable[kinds], PartCounts(self._preemption.occupants, kinds), sizes.wanted)
+        return has_room(sizes, (idle for _, idle in nodes))
 
     def _may_join_moves(self, group: Hashable, preemptor: Preemptor) -> bool:
         if group not in self._movers:

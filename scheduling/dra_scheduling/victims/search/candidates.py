@@ -75,8 +75,9 @@ class LeastCosts:
         if not parts:
             return Cost()
         count, loss, alone = 1, 0, [cost.pods == 1 for cost, _ in parts]
-        for name, amount in lacking.items():
-            gains = [(sum([gain_of(one).get(name, 0) for one in some]), cost.loss) for cost, some in parts]
+        freed = [(summed(map(gain_of, some)) if some[1:] else gain_of(some[0]), cost.loss) for cost, some in parts]
+        # Most counters of a card are drawn alike.
+        for amount, *gains in {(lacking[name], *[(of.get(name, 0), lost) for of, lost in freed]) for name in lacking}:
             count, loss = max(count, _fewest(gains, amount)), max(loss, fractional_loss(gains, amount, amount))
             alone = [could and gain >= amount for could, (gain, _) in zip(alone, gains, strict=True)]
         columns = zip(*(cost for cost, _ in parts), strict=True)
@@ -88,11 +89,11 @@ class LeastCosts:
 
     def of_gaps(self, pods: Sequence[Occupant], bound: RoomBound) -> Cost:
         """Return a bound for the sets that free one more device, where devices cannot be counted."""
-        costs = []
+        costs, gains = [], {one: bound.gap_gain(one) for one in pods}
         for lacking in bound.open_gaps():
-            some = [one for one in pods if not lacking.keys().isdisjoint(bound.gap_gain(one))]
-            if Gap(lacking).served(summed(map(bound.gap_gain, some))):
-                costs.append(self.of_enough(some, lacking, bound.gap_gain))
+            some = [one for one, gain in gains.items() if not lacking.keys().isdisjoint(gain)]
+            if Gap(lacking).served(summed(map(gains.__getitem__, some))):
+                costs.append(self.of_enough(some, lacking, gains.__getitem__))
         return least_of(costs)
 
     def of_members(self, rooms: Mapping[str, NodeCounts], count: int, highest: Tier) -> int:

@@ -92,7 +92,7 @@ class DeviceGaps:
         return sum([gap.served(freed) for gap in self.gaps])
 
     def gain(self, occupant: Occupant) -> Amounts:
-        """Return the most that its eviction frees of what is lacking."""
+        """Return the most that its eviction frees of what is lacking. A promised device counts for the nominee."""
         if occupant not in self._gains:
             gain: dict[str, int] = {}
             for name, amount in self._used_by(occupant):
@@ -125,7 +125,7 @@ class DeviceGaps:
         return [bundle(tuple(some[::-1])) for some in grouped_by(reversed([*gains]), needed_for).values()][::-1]
 
     def _used_by(self, occupant: Occupant) -> Iterator[tuple[str, int]]:
-        for device in occupant.devices:
+        for device in occupant.devices.difference(occupant.promised_devices()):
             pool = str(device.pool_key)
             yield f"{pool} {device.device}", 1
             for (card, counter), amount in self._cluster.pools.drawn_by(device, self._cluster.ledger):
@@ -141,16 +141,19 @@ class DeviceGaps:
 def _gaps(ledger: Ledger, pool: PoolOnNode, criteria: DeviceCriteria, devices: int) -> Iterator[Gap]:
     free, taken, title = pool.free_devices(ledger), ledger.taken(pool.key), str(pool.key)
     left, portions = dict(zip(pool.profile.keys, free.left, strict=True)), pool.portions(criteria)
+    is_overdrawn = min(free.left, default=0) < 0
     for number in members(devices):
         name, is_shareable = pool.device(number).name, pool.shareable >> number & 1
-        portion, lacking = {}, {}
+        portion, lacking, is_exhausted = {}, {}, bool(free.exhausted >> number & 1)
         for capacity, amount in portions.get(number, ()):
             if amount > 0:
                 portion[key := f"{title} {name} {capacity}"] = amount
                 lacking[key] = amount - free.rooms[number][capacity]
         if taken is not None and (name in taken.dedicated if is_shareable else taken.has(name)):
             lacking[f"{title} {name}"] = 1
-        elif free.exhausted >> number & 1:
+            # A partition that is promised to another pod may overlap it, and still lacks these counters.
+            is_exhausted = is_overdrawn and not is_shareable and any(left[one] < 0 for one, _ in pool.charge(number))
+        if is_exhausted:
             drawn = pool.charge(number)
             lacking |= {f"{title}:{one[0]} {one[1]}": rest for one, amount in drawn if (rest := amount - left[one]) > 0}
         yield Gap(lacking, portion if is_shareable else None)

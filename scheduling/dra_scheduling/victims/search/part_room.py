@@ -17,40 +17,58 @@ from dra_scheduling.devices.device_criteria import device_criteria, selection
 from dra_scheduling.devices.pool_shares import ONE, PoolShares
 from dra_scheduling.gangs.node_counts import Wanted, plugin_devices
 from dra_scheduling.model.claims import ResourceClaimSpec
-from dra_scheduling.victims.occupants import Occupant, Occupants
+from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
 from dra_scheduling.victims.search.device_gaps import KEPT_WANTED, DeviceGaps
 
 
-def devices_without(occupants: Occupants, node: str, wanted: Wanted, gone: Sequence[Occupant]) -> float:
-    """Return how many such devices a node could give at most, once these of its pods are gone."""
-    if (gaps := DeviceGaps.kept(occupants, node, wanted)) is None:
+def most_devices(state: NodeState, gaps: DeviceGaps | None, gone: Sequence[Occupant] = ()) -> float:
+    """Return how many devices a node with these gaps could give at most, once these of its pods are gone."""
+    if gaps is None:
         return inf
-    of_plugins = sum(map(plugin_devices, (occupants.cluster.nodes[node].free, *(pod.gain for pod in gone))))
+    of_plugins = sum(map(plugin_devices, (state.free, *(pod.gain for pod in gone))))
     return of_plugins + gaps.served(summed(map(gaps.gain, gone)))
 
 
-class PartRoom:
-    """The room at one moment. `nodes` are those whose devices cannot be counted."""
+def devices_without(occupants: Occupants, node: str, wanted: Wanted, gone: Sequence[Occupant]) -> float:
+    """Return the `most_devices` of a node for pods that want these."""
+    return most_devices(occupants.cluster.nodes[node], DeviceGaps.kept(occupants, node, wanted), gone)
 
-    def __init__(self, occupants: Occupants, nodes: Collection[str]) -> None:
-        self._occupants, self._cluster, self.nodes = occupants, occupants.cluster, nodes
-        self._parsed = IdentityCache[Wanted]()
+
+class PartCounts:
+    """The `devices_without` the pods that have these attributes, by default the leaving ones. Kept for each node."""
+
+    def __init__(self, occupants: Occupants, gone: frozenset[VictimAttributes] | None = None) -> None:
+        self._occupants, self._gone = occupants, gone
 
     @cached_property
-    def _idle(self) -> dict[str, dict[Wanted, float]]:
-        return self._occupants.table(PartRoom)
+    def _known(self) -> dict[str, dict[Wanted, float]]:
+        return self._occupants.table((PartCounts, self._gone))
+
+    def on(self, node: str, wanted: Wanted) -> float:
+        """Return how many such devices a node could give at most."""
+        known = self._known.setdefault(node, {})
+        if (found := known.get(wanted)) is None:
+            found = devices_without(self._occupants, node, wanted, self._gone_from(node))
+            keep_bounded(known, wanted, found, KEPT_WANTED)
+        return found
+
+    def _gone_from(self, node: str) -> list[Occupant]:
+        gone, pods = self._gone, self._occupants.on[node]
+        return [pod for pod in pods if (pod.is_leaving if gone is None else pod.attributes in gone)]
+
+
+class PartRoom(PartCounts):
+    """The room once the leaving pods are gone. `nodes` are those whose devices cannot be counted."""
+
+    def __init__(self, occupants: Occupants, nodes: Collection[str]) -> None:
+        super().__init__(occupants)
+        self._cluster, self.nodes = occupants.cluster, nodes
+        self._parsed = IdentityCache[Wanted]()
 
     @cached_property
     def _wanted(self) -> dict[str, dict[Occupant, Wanted]]:
         return self._occupants.table((PartRoom, self._cluster.classes.revision))
-
-    def on(self, node: str, wanted: Wanted) -> float:
-        """Return how many such devices a node could give at most, once its leaving pods are gone."""
-        known = self._idle.setdefault(node, {})
-        if (found := known.get(wanted)) is None:
-            leaving = self._leaving(node)
-            found = keep_bounded(known, wanted, devices_without(self._occupants, node, wanted, leaving), KEPT_WANTED)
-        return found
 
     def for_anyone(self, node: str, wanted: Wanted) -> Iterator[float]:
         """Yield what the node could give to a job that wants these devices, and to each sort of running pod."""
@@ -62,7 +80,7 @@ class PartRoom:
         """Return how many pods could get other devices of the node with the counters that they draw themselves."""
         known: dict[str, int] = self._occupants.table((PartRoom.shifting, self._cluster.classes.revision))
         if node not in known:
-            leaving, pods = self._leaving(node), self._wanted_on(node).items()
+            leaving, pods = self._gone_from(node), self._wanted_on(node).items()
             known[node] = sum(
                 devices_without(self._occupants, node, wanted, (pod, *leaving)) > pod.size
                 for pod, wanted in pods
@@ -86,10 +104,10 @@ class PartRoom:
 
     @cached_property
     def _sorts(self) -> set[Wanted]:
-        return {wanted for node in self._occupants.on for wanted in self._wanted_on(node).values()}
-
-    def _leaving(self, node: str) -> list[Occupant]:
-        return [pod for pod in self._occupants.on[node] if pod.is_leaving]
+        known: dict[str, set[Wanted]] = self._occupants.table((set, PartRoom, self._cluster.classes.revision))
+        for node in self._occupants.on.keys() - known.keys():
+            known[node] = set(self._wanted_on(node).values())
+        return set[Wanted]().union(*known.values())
 
     def _wanted_on(self, node: str) -> dict[Occupant, Wanted]:
         if node not in self._wanted:

@@ -15,12 +15,13 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cycle.attempts.idle_room import IdleRoom, sizes_of
 from dra_scheduling.cycle.pending.queue_state import IdleRoomState
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.devices.partitionable_devices import CounterState
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.victims import move_gain
 from dra_scheduling.victims.actions import find_victims, may_join_moves
 from dra_scheduling.victims.combined_rights import CombinedRights
-from dra_scheduling.victims.consolidation import SpareDevices
+from dra_scheduling.victims.consolidation import Consolidate, SpareDevices
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import waiting_preemptor
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
@@ -88,6 +89,7 @@ def drop_proofs(monkeypatch):
     monkeypatch.setattr(SpareDevices, "is_enough", lambda *_: True)
     monkeypatch.setattr(SpareDevices, "may_take", lambda *_: True)
     monkeypatch.setattr(SpareDevices, "after_moves", lambda *_: inf)
+    monkeypatch.setattr(Consolidate, "may_complete", lambda *_: True)
     monkeypatch.setattr(CombinedRights, "exceeds_share_anywhere", lambda *_: False)
     for rights in (CombinedRights, ReclaimAndMove):
         monkeypatch.setattr(rights, "hopeless", lambda *_: {})
@@ -179,8 +181,13 @@ def test_no_move_is_tried_while_the_fair_share_of_a_model_protects_the_only_borr
     assert_proofs_spare_all_trials(world_of(["plain0", "plain1", "plain2"], pods, quotas), monkeypatch)
 
 
+def idle_room_of(world):
+    occupants = Occupants(world.cluster)
+    return IdleRoom(world.cluster, IdleRoomState(), lambda: occupants)
+
+
 def may_fit(world, name):
-    idle = IdleRoom(world.cluster, IdleRoomState())
+    idle = idle_room_of(world)
     idle.look()
     return idle.may_fit(sizes_of(world.cluster, job_of(world, name)[1].demands), only_news=False)
 
@@ -189,7 +196,7 @@ def may_fit(world, name):
 def test_the_rest_of_a_card_is_idle_room_only_for_what_fits_into_it_and_only_once_it_is_free(node, small, large):
     jobs = {"small": waiting(small), "large": waiting(large), "whole": waiting()}
     world = world_of([node], full(node) | jobs, {"a": 0, "b": 2})
-    idle, sizes = IdleRoom(world.cluster, IdleRoomState()), {}
+    idle, sizes = idle_room_of(world), {}
 
     def fitting():
         idle.look()
@@ -205,7 +212,7 @@ def test_a_share_that_comes_free_after_its_pod_is_news_for_a_gang_that_also_need
     pods = full("shared") | {"p": running("plain", 0), "w": waiting(32, group="g", count=2)}
     world = world_of(["shared", "plain"], pods, {"a": 0, "b": 4}, groups={"g": {"min": 2, "queue": "a"}})
     monkeypatch.setattr(IdleRoom, "_reservation_on", lambda _, node: int(node == "plain"))
-    idle, sizes = IdleRoom(world.cluster, IdleRoomState()), sizes_of(world.cluster, job_of(world)[1].demands)
+    idle, sizes = idle_room_of(world), sizes_of(world.cluster, job_of(world)[1].demands)
     (claim,) = claim_keys(pod := world.find(Pod, "shared-0-1")).values()
     world.drop(Pod, pod.metadata.name)
     idle.look()
@@ -268,3 +275,57 @@ def test_counting_finds_the_card_that_is_free_first_without_a_search_of_the_clus
     room = times.soonest(times.counted(), may_search=False)
 
     assert room.time == world.now - MOVABLE["started"] + (1_000 if size == "4g.40gb" else 2_000)
+
+
+@pytest.mark.parametrize("promised", [None, "4g.40gb", "2g.20gb"])
+def test_partitions_that_are_promised_to_a_job_do_not_count_as_coming_free_for_the_next(promised):
+    pods = {name: pod | {"moves": False, "spec": {"activeDeadlineSeconds": 4_000}} for name, pod in full("mig").items()}
+    pods = {name: pod | {"priority": 10 if name.startswith("mig-0") else 90} for name, pod in pods.items()}
+    pods["mig-0-4"] |= {"priority": 90} if promised else {}
+    jobs = {"first": waiting(promised, queue="b", priority=60), "w": waiting("4g.40gb", queue="b", priority=50)}
+    world = world_of(["mig"], pods | jobs, {"b": 2})
+    world.decide()
+    assert world.cluster.placements.promise_of(world.find(Pod, "first").metadata.uid)
+    times = RoomTimes(*job_of(world), world.now)
+
+    assert times.soonest(times.counted(), may_search=False)
+    assert calls_to(lambda: victims_in(world), Trials.place) == [0]
+
+
+@pytest.mark.parametrize(("node", "size"), [("mig", "1g.20gb"), ("shared", 10)])
+def test_counting_rules_out_moves_of_parts_that_lose_more_by_their_stop_than_the_job_gains(node, size):
+    parts = nvidia.LAYOUTS[4].items() if node == "mig" else enumerate((40, 16, 10, 10))
+    pods = {f"p{at}": running(node, 0, part, at, queue="a", priority=50) for at, part in parts}
+    pods |= {"fixed": running(node, 1, priority=90), "w": waiting(size, priority=50)} | full("plain")
+    occupants, job = job_of(world_of([node, "plain"], pods, {"a": 3, "b": 1}))
+
+    assert not Consolidate(occupants, job).may_complete((node,), ())
+
+
+def test_a_trial_that_is_repeated_or_rolled_back_adds_up_no_counters_again():
+    world = world_of(["mig"], full("mig") | {"w": waiting("4g.40gb")}, {"a": 0, "b": 2})
+    cluster, (occupants, job) = world.cluster, job_of(world)
+
+    def fits_without(*names):
+        with cluster.statement() as statement:
+            trials = Trials(cluster, statement, job.pods, SearchBudget())
+            trials.evict_only(occupants.of(world.find(Pod, name) for name in names))
+            return bool(trials.place(cluster.nodes))
+
+    def play():
+        assert [fits_without("mig-0-0"), fits_without(), fits_without("mig-0-4")] == [True, False, False]
+
+    play()
+    assert calls_to(play, CounterState.of.__func__) == [0]
+
+
+def test_the_free_partitions_follow_a_slice_that_takes_counters_away():
+    world = world_of(["mig"], full("mig") | {"w": waiting("1g.10gb")}, {"a": 0, "b": 2})
+    assert fits(world, "w")
+
+    for made in slices_of("mig"):
+        for counters in made["spec"].get("sharedCounters", ()):
+            counters["counters"] = {name: {"value": "1"} for name in counters["counters"]}
+        world.put(read(made))
+
+    assert not fits(world, "w")
