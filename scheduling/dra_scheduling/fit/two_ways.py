@@ -85,7 +85,10 @@ class TwoWays:
         return {name: pools for name in names if (pools := self.pools_for(name, state.place))}
 
     def changing_on(self, state: NodeState) -> set[str]:
-        """Return the resources whose new way awaits the end of the old one's pods. A restarting plugin has none."""
+        """Return the resources whose new way awaits the end of the old one's pods.
+
+        A plugin that restarts beside a driver looks the same until it is back.
+        """
         names = () if state.has_separate_devices else state.migrating
         return {name for name in names if name in state.offered or self.pools_for(name, state.place)}
 

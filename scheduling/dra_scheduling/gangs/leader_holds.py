@@ -72,10 +72,14 @@ def needed_holds(cluster: Cluster, job: Job, holds: Sequence[Hold]) -> list[Hold
 
 
 def _is_of_use(cluster: Cluster, hold: Hold) -> bool:
-    """Whether the node takes the pod, and its devices are neither tainted nor changing between a plugin and DRA."""
+    """Whether the node takes the pod, its devices have no taint, and no plugin awaits the end of pods with claims.
+
+    A plugin that has stopped may be restarting, also beside a driver. That is left to `lacks_devices`.
+    """
     if hold.pod is None or not is_usable(cluster, hold.node, hold.pod) or has_tainted_device(cluster, hold):
         return False
-    changing = cluster.two_ways.changing_on(cluster.nodes[hold.node])
+    state = cluster.nodes[hold.node]
+    changing = cluster.two_ways.changing_on(state) & state.offered
     return not changing or extended_names(pod_requests(hold.pod)).isdisjoint(changing)
 
 

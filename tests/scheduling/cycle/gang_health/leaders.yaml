@@ -522,3 +522,20 @@ no room is kept for a submitter that does not come, or is another scheduler's:
     two: {kind: rayjob, submitter: {spec: {schedulerName: other}}}
     three: *by-namespace
   steps: {clusters: {creates: [one-*, two-*, three-*], binds: '2 one-*, 2 two-*, 2 three-*', held: {}}}
+
+the room stays held while a device plugin restarts beside a DRA driver:
+  world: {nodes: {n1: {gpus: 3, has: {nvidia.com/gpu: 3}}}}
+  workloads: {llm: {kind: lws}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@n1, held: {n1: 2}}
+    a stranger waits: {pods: {stranger: {}}, held: {n1: 2}}
+    stopped: {adds: {nodes: {n1: {gpus: 3, has: {nvidia.com/gpu: 0}}}}, seconds: 100, held: {n1: 2}}
+    back: {adds: {nodes: {n1: {gpus: 3, has: {nvidia.com/gpu: 3}}}}, held: {n1: 2}}
+
+workers that exist keep their missing devices, although one that is yet to come could go elsewhere:
+  world: {nodes: {n1: {gpus: 1, labels: {for: leader}}, n2: {gpus: 2}}}
+  workloads: {llm: {kind: lws, by: template, leader: {spec: {nodeSelector: {for: leader}}}}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@n1, held: {n2: 2}}
+    one worker: {creates: [llm-0-1], adds: {nodes: {n3: {gpus: 1}}}, held: {n2: 2}}
+    kubelet restarts: {removes: [ResourceSlice/n2], held: {n2: 2}}

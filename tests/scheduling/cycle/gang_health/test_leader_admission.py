@@ -299,6 +299,21 @@ def test_held_room_moves_when_its_node_begins_to_reject_pods():
 PLUGIN, DRIVER = {"has": {GPU_NAME: 3}}, {"gpus": 3}
 
 
+class ChangingNode(Run):
+    """LeaderWorkerSets on one node, which changes the way in which it gives out GPUs."""
+
+    def __init__(self, node, mode=AutoscalerMode.IGNORE, **terms):
+        super().__init__({"world": {"nodes": {"n1": node}}, "workloads": {"w": {"kind": "lws", **terms}}})
+        self.settings = replace(self.settings, autoscaler=mode)
+        self.restart()
+
+    def evicted_after(self, seconds, node=None, **step):
+        stamp = {"metadata": {"creationTimestamp": time_of(self.played.api.time)}}
+        self.change(StagedStep(admitted=stamp, adds={} if node is None else {"nodes": {"n1": node}}, **step))
+        self.played.run_for(seconds)
+        return len(self.played.evictions.done)
+
+
 @pytest.mark.parametrize("mode", AutoscalerMode)
 @pytest.mark.parametrize(
     ("before", "after", "evicted"),
@@ -306,22 +321,67 @@ PLUGIN, DRIVER = {"has": {GPU_NAME: 3}}, {"gpus": 3}
     ids=["to DRA", "to a plugin", "the plugin only stops"],
 )
 def test_a_leader_that_keeps_its_workers_from_the_devices_of_its_node_is_evicted(before, after, evicted, mode):
-    run = Run({"world": {"nodes": {"n1": before}}, "workloads": {"w": {"kind": "lws"}}})
-    run.settings = replace(run.settings, autoscaler=mode)
+    run = ChangingNode(before, mode)
+
+    assert run.evicted_after(20, creates=("w-0",)) == 0
+    assert run.evicted_after(600, after) == 0
+    assert run.evicted_after(50, creates=("w-0-*",)) == 0
+
+    assert run.evicted_after(40) == evicted
+    assert not any(one.spec.lone_start.retry_at for one in run.played.api.of(EvictionRecord))
+
+
+def waiting_for_long(node):
+    """Return a leader whose workers have waited for an hour, since the plugin of its node has lost their GPUs."""
+    run = ChangingNode(node)
+    run.evicted_after(20, creates=("w-0",))
+    run.evicted_after(20, node | {"has": {GPU_NAME: 1}})
+    assert run.evicted_after(3600, creates=("w-0-*",)) == 0
+    return run
+
+
+def test_no_leader_is_evicted_while_a_device_plugin_restarts_beside_a_driver():
+    run = waiting_for_long(PLUGIN | DRIVER)
+
+    for _ in range(3):
+        assert run.evicted_after(170, DRIVER) == 0
+        assert run.evicted_after(10, DRIVER | {"has": {GPU_NAME: 1}}) == 0
+
+    assert run.evicted_after(250, DRIVER) == 1
+
+
+def test_a_new_scheduler_gives_the_plugin_its_time_again():
+    run = waiting_for_long(PLUGIN | DRIVER)
+    run.evicted_after(170, DRIVER)
     run.restart()
 
-    def evicted_after(seconds, **step):
-        stamp = {"metadata": {"creationTimestamp": time_of(run.played.api.time)}}
-        run.change(StagedStep(admitted=stamp, **step))
-        run.played.run_for(seconds)
-        return len(run.played.evictions.done)
+    assert run.evicted_after(170) == 0
+    assert run.evicted_after(120) == 1
 
-    assert evicted_after(20, creates=("w-0",)) == 0
-    assert evicted_after(600, adds={"nodes": {"n1": after}}) == 0
-    assert evicted_after(50, creates=("w-0-*",)) == 0
 
-    assert evicted_after(40) == evicted
-    assert not any(one.spec.lone_start.retry_at for one in run.played.api.of(EvictionRecord))
+def test_a_leader_stays_while_another_job_keeps_its_node_closed_too():
+    run = ChangingNode({"has": {GPU_NAME: 4}})
+    run.evicted_after(20, creates=("w-0",), pods={"stranger": {}})
+    run.evicted_after(20, DRIVER)
+
+    assert run.evicted_after(3600, creates=("w-0-*",)) == 0
+    assert run.evicted_after(120, removes=("Pod/stranger*",)) == 1
+
+
+def test_two_leaders_on_a_changing_node_do_not_wait_for_each_other():
+    run = ChangingNode({"has": {GPU_NAME: 6}}, replicas=2)
+    run.evicted_after(20, creates=("w-?",))
+    run.evicted_after(20, {"gpus": 6})
+
+    assert run.evicted_after(250, creates=("w-?-*",)) == 2
+
+
+def test_a_leader_stays_whose_workers_could_not_use_its_node_anyway():
+    run = ChangingNode(PLUGIN)
+    run.evicted_after(20, creates=("w-0",))
+    run.evicted_after(20, DRIVER | {"closed": True})
+
+    assert run.evicted_after(3600, creates=("w-0-*",)) == 0
 
 
 class OnMachine(Run):
