@@ -132,6 +132,17 @@ def stopping_beside_a_victim(count):
     return [*cluster, *pods, *new, *promised, *evicted, 1, *ends]
 
 
+def beside_a_displaced_gang(*sizes, room=4):
+    """Return how one pod takes a victim, and another the room that was promised to a gang of these sizes."""
+    slow = *running("slow", "", 4, on="m", is_rivals=True), ev.Deleted("slow0")
+    pods = *running("x", "", 1, is_rivals=True), *running("old", "b", 1), *slow
+    gang, places = waiting("gang", "b", *sizes, 4, minimum=len(sizes) + 1), [*"n" * len(sizes), "m"]
+    promised = [ev.Nominated(f"gang{at}", node) for at, node in enumerate(places)]
+    withdrawn = (one._replace(node="") for one in promised)
+    new = *waiting("new", "a", 1, 1), *withdrawn, ev.Nominated("new1", "n"), *evicting("old0"), ev.Bound("new1", "n")
+    return [NODE._replace(gpus=room), SECOND, B._replace(quota=0), *pods, *gang, *promised, 10, *new, ev.Gone("gang0")]
+
+
 def beside_own_pod(priority):
     """Return how a gang goes for a job that fills its quota, beside a pod of the job's queue."""
     pods = *running("own", "a", 1, on="m", priority=priority), *running("old", "b", 4, 3, minimum=2)[:-2]
@@ -303,6 +314,7 @@ PLANTED = {
         "needless",
         [B._replace(quota=0), *LENT, *NEW, *evicting("old0", "old1", "old2")],
     ),
+    "a victim beside room that no displaced gang was promised": ("needless", beside_a_displaced_gang(1, 1, room=5)),
     "a whole gang for its surplus": (
         "needless",
         [B._replace(quota=0), *running("old", "b", 2, 2, minimum=1), *NEW, *evicting("old0", "old1")],
@@ -346,6 +358,8 @@ PLANTED = {
 }
 RIGHT = {
     "a placeholder puts no job of its queue above quota": beside_own_pod(-10),
+    "a later pod displaces a member that is larger than itself": beside_a_displaced_gang(2),
+    "it displaces two members of its own size": beside_a_displaced_gang(1, 1),
     "a placeholder has no fair share": [
         *SHARED,
         *running("old", "b", 2, priority=-10),

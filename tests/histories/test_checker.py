@@ -543,6 +543,14 @@ CASES = SERVICE_CASES | {
         "",
         [A, B, ev.Down(20), *CRASHED, ev.Deleted("v0"), ev.Gone("v0"), 20, *running("p", queue="b"), ev.Stopped()],
     ),
+    "the scheduler stops in the instant of the failure": (
+        "",
+        [A, B, *CRASHED, ev.Down(20), ev.Deleted("v0"), ev.Gone("v0"), 20, *running("p", queue="b"), ev.Stopped()],
+    ),
+    "it stops a second later": (
+        "place",
+        [A, B, *CRASHED, 1, ev.Down(20), ev.Deleted("v0"), ev.Gone("v0"), 20, *running("p", queue="b"), ev.Stopped()],
+    ),
     "a higher priority takes it": ("", [A, B, *CRASHED, *running("p", queue="a", priority=1), 70, *stale("v0")]),
     "the failed pod's GPU is tainted": ("", crashed_with_tainted("1", "2")),
     "another GPU is tainted": ("place", crashed_with_tainted("2")),
@@ -763,6 +771,7 @@ CASES = SERVICE_CASES | {
     "all replicas are drained for a saving": ("outage", both_replicas_consolidated()),
     "their budget lets them go one by one": ("", both_replicas_consolidated(budget=1)),
     "the node's grace period cuts that short": ("outage", both_replicas_consolidated(grace=200, budget=1)),
+    "it does so because the pods need time to end": ("outage", both_replicas_consolidated(grace=1810, budget=1)),
     "a bare pod is lost for a saving": ("saving", [*on_machine(is_bare=True), *CONSOLIDATED]),
     "a pod is drained from a node that stays": ("cause", [*on_machine(), DRAINED]),
     "a node goes as expired before its time": ("cause", [*on_machine(**SERVICE), 500, *EXPIRED]),

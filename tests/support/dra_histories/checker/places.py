@@ -19,7 +19,8 @@ class Debt(NamedTuple):
     pods: int
     gpus: int
     is_unseen: bool
-    """Whether it arose while no scheduler was running."""
+    """Whether it arose while no scheduler was running, or as one stopped before it held a place."""
+    since: float
     nodes: set[str]
     """Those on which it ran, and those on which places have been held since."""
 
@@ -106,6 +107,8 @@ class Places:
                 debt.nodes.update(one.node for one in event.places)
         elif isinstance(event, ev.Bound) and self._books.pods[event.pod].gang.workload.is_rivals:
             self._disturb(event.node)
+        elif isinstance(event, ev.Down):
+            self._note_unseen()
 
     def _disturb(self, target: str) -> None:
         """Forgive the debts that concern this workload, pod, node or queue."""
@@ -119,6 +122,14 @@ class Places:
         victims = {pod for one in evicted if (pod := self._books.pods[one.pod]).gang is gang}
         arrived = {one for one in self._placed if one.gang is gang and one.bound_at == self._books.now}
         return arrived.isdisjoint(victims) and _shapes(arrived) >= _shapes(victims)
+
+    def _note_unseen(self) -> None:
+        """Mark the failures of the instant in which the scheduler stops, unless it has held a place for them."""
+        books = self._books
+        held = {one.node for one in books.held.places if books.held_since[one] == books.now}
+        for key, debt in self._debts.items():
+            if debt.since == books.now and not debt.is_moved and debt.nodes.isdisjoint(held):
+                self._debts[key] = debt._replace(is_unseen=True)
 
     def _forget_unseen(self, key: tuple[str, str]) -> None:
         """Forgive the place of a gang that ends as a whole between two schedulers: no object shows where it was."""
@@ -135,9 +146,8 @@ class Places:
     def _owe(self, gang: Gang, *, is_moved: bool) -> None:
         if gang.is_whole and self._books.is_within_quota(gang.workload):
             pods = self._running(self._key(gang))
-            self._debts.setdefault(
-                self._key(gang), Debt(is_moved, len(pods), gpus(pods), self._is_down, {one.node for one in pods})
-            )
+            debt = Debt(is_moved, len(pods), gpus(pods), self._is_down, self._books.now, {one.node for one in pods})
+            self._debts.setdefault(self._key(gang), debt)
 
     def _forgive(self, workload: str) -> None:
         self._moved.discard(workload)

@@ -159,7 +159,7 @@ class Removals:
         A budget over replicas of one pod keeps one of them, unless the node's grace period soon overrides it.
         """
         grace = self._books.bought[pod.node].template.grace
-        has_time = grace is None or grace > START_SECONDS
+        has_time = grace is None or grace - pod.gang.workload.grace >= START_SECONDS
         is_paced = pod.gang.workload.budget and has_time and all(len(one.gang.running) <= 1 for one in own)
         return [one for one in own if one is not pod and (is_paced or one.node != pod.node)]
 
