@@ -98,6 +98,15 @@ def paying_on_l4(count):
     return [*MODELS[:2], *queues, *pods, *own, *waiting("new", "a", 1), *evicting("old0", on="m")]
 
 
+def in_a_full_department(own):
+    """Return how a job waits for an idle H100, while its team has so many of the four L4s and a sibling the rest."""
+    models = (ev.ModelTerms("h100", 1), ev.ModelTerms("l4", 1))
+    department = ev.QueueSet("dept", 4, limit=4, models=tuple(one._replace(quota=2) for one in models))
+    teams = (ev.QueueSet(name, 2, parent="dept", models=models) for name in "ab")
+    pods = *running("own", "a", *[1] * own, on="m"), *running("old", "b", *[1] * (4 - own), on="m")
+    return [*MODELS[:2], department, *teams, *pods, *waiting("new", "a", 1, model="h100")]
+
+
 def paying_a_surplus(count, *edits):
     """Return how a borrower reclaims from a queue with a share of two, and a gang of so many."""
     pods = *running("old", "b", *[1] * count, minimum=1, is_semi=True), *running("own", "a", 4 - count)
@@ -217,6 +226,7 @@ PLANTED = {
         [*BORROWING_SERVICE, *running("ray", "b", 0, 1, 1, minimum=1, serves=True), *ONE_GPU, *evicting("chat0")],
     ),
     "a held place leaves the job its memory": ("late", [ev.Held(places=(PLACE,)), *waiting("new", "a", 1, **GIB_56)]),
+    "a sibling's other model fills the limit against a team that borrows nothing": ("late", in_a_full_department(1)),
     "a queue pays within its share of a model": ("fair", paying_on_l4(2)),
     "a queue loses its quota to spare a pod that would not come back": ("quota", [*SPARING, *evicting("big0")]),
     "a job waits an hour for a pod that is not its victim": ("late", awaiting(3600)),
@@ -357,6 +367,7 @@ PLANTED = {
     ),
 }
 RIGHT = {
+    "a sibling's other model fills the limit against a team that borrows in sum": in_a_full_department(2),
     "a placeholder puts no job of its queue above quota": beside_own_pod(-10),
     "a later pod displaces a member that is larger than itself": beside_a_displaced_gang(2),
     "it displaces two members of its own size": beside_a_displaced_gang(1, 1),

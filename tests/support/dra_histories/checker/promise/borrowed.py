@@ -235,9 +235,19 @@ class Borrowed:
         if pool == self._own_pools[0] or self._grants.is_fixed(job):
             return False
         if pod.made.gpus or not self._books.has_only_cpus(job):
-            return bool(gpus(pod.gang.running))
+            return bool(gpus(pod.gang.running)) and not self._is_of_other_model(pod.gang)
         # No queue here has a quota of CPUs but `default-queue`, as it is shipped.
         return pool != REMAINDER and job.priority < NON_PREEMPTIBLE and not job.is_semi
+
+    def _is_of_other_model(self, gang: Gang) -> bool:
+        """Whether it is borrowed at most in models that the job may not use, whose queue borrows in sum."""
+        ask, queue, by_model = self._room.ask, self._job.queue, self._quotas.by_model
+        usable = {model for model, left in ask.most if left > 0}
+        pools = [one for one in self._quotas.pools(gang.workload) if one not in self._own_pools]
+        used = (its for its in by_model if its.model in usable and any(map(its.counts, gang.running)))
+        if not usable or any(its.used(pool, self._running) > its.most[pool] for its in used for pool in pools):
+            return False
+        return sum(ask.sizes) > sum(its.most[queue] - its.used(queue, self._running) for its in by_model)
 
     def _counted(self, pods: list[Member]) -> list[Member]:
         """A pod that starts at this moment may have been placed after the decision that is compared."""
