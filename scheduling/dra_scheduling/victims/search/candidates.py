@@ -77,7 +77,8 @@ class LeastCosts:
         count, loss, alone = 1, 0, [cost.pods == 1 for cost, _ in parts]
         freed = [(summed(map(gain_of, some)) if some[1:] else gain_of(some[0]), cost.loss) for cost, some in parts]
         # Most counters of a card are drawn alike.
-        for amount, *gains in {(lacking[name], *[(of.get(name, 0), lost) for of, lost in freed]) for name in lacking}:
+        different = {(lacking[name], tuple([(of.get(name, 0), lost) for of, lost in freed])) for name in lacking}
+        for amount, gains in different:
             count, loss = max(count, _fewest(gains, amount)), max(loss, fractional_loss(gains, amount, amount))
             alone = [could and gain >= amount for could, (gain, _) in zip(alone, gains, strict=True)]
         columns = zip(*(cost for cost, _ in parts), strict=True)
