@@ -54,15 +54,13 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     serves = ("serves", job.names_priority) if is_replica else ()
     replica = jobs.services.replica_of(pods[0]) if jobs.rollouts.of(pods[0]) else None
     rolled = (replica.service, replica.cohort, jobs.rollouts.role_of(pods[0])) if replica else ()
-    # With `fairSharing`, users take turns. Only the first of a set is woken, so in a mixed set a user would miss a
-    # turn.
-    user = cluster.users.user_of(pods[0]) or ()
     rights = (*serves, "timed out") if has_timed_out(cluster, pods[0]) else serves
     return EquivalenceKey(
         pods=digest_of((sorted(filter(None, members)), job.root, *shared, *rolled)),
-        terms=digest_of((waiting_terms(cluster, job, pods[0]), policies, job.key.kind, own, *user, *rights)),
+        terms=digest_of((waiting_terms(cluster, job, pods[0]), policies, job.key.kind, own, *rights)),
         run_time=repr(sorted({cluster.run_terms_of(pod) for pod in pods})),
         is_own=own is not None,
+        user=user[1] if (user := cluster.users.user_of(pods[0])) else "",
     )
 
 

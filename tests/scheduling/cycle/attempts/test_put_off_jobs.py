@@ -165,7 +165,7 @@ def test_a_borrower_evicts_within_a_turn_once_it_has_the_right() -> None:
 
 
 def test_jobs_that_await_very_many_victims_are_not_all_tried_after_each_of_them() -> None:
-    jobs = 2 * FEW_PROMISES
+    jobs = 3 * FEW_PROMISES
     running = {f"r{number}": {"gpus": 1, "runs": f"n{number}", "queue": "a"} for number in range(jobs)}
     waiting = {f"w{number}": {"gpus": 1, "queue": "b"} for number in range(jobs)}
     nodes = {f"n{number}": {"gpus": 1} for number in range(jobs)}
@@ -214,3 +214,27 @@ def test_after_a_turn_an_attempt_for_every_job_would_start_no_more(seed: int, mo
         awake = world.wide_awake()
         awake.run()
         assert (awake.requests, awake.victims) == (world.requests, world.victims)
+
+
+def with_users(users: int) -> Backlog:
+    """The users of queue b wait with unlike jobs for a GPU that a budget guards. User 0 has the other one."""
+    pods = {"guarded": {"runs": "n", "gpus": 1, "cpu": 1, "queue": "b", "budget": "x", "priority": 1}}
+    pods["own"] = {"runs": "n", "gpus": 1, "cpu": 1, "queue": "b", "priority": 10, "labels": {"user": "u0"}}
+    quotas = {"b": {"quota": 0, "spec": {"fairSharing": {"by": "Label", "label": "user"}}}}
+    cluster = {"nodes": {"n": {"gpus": 2, "cpu": 64}}, "quotas": quotas, "budgets": {"x": 0}, "pods": pods}
+    world = Backlog(cluster, SchedulerSettings(reservation_seconds=-1))
+    for number in range(UNLIKE):
+        labels = {"user": f"u{number % users}"}
+        world.submit(f"w{number}", gpus=1, cpu=f"{4_000 - 10 * number}m", queue="b", priority=10, labels=labels)
+    world.settle(2 * LONGEST_TURN)
+    world.turns.clear()
+    return world
+
+
+def test_the_users_of_a_queue_share_their_searches_and_the_first_is_of_the_user_in_turn() -> None:
+    world = with_users(6)
+
+    world.submit("small", cpu=1, queue="b")
+    world.settle(LONGEST_TURN)
+
+    assert world.turns == ["small", "w1", f"w{UNLIKE - 1}"]

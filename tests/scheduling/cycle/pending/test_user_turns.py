@@ -177,3 +177,12 @@ def test_a_placement_costs_the_same_among_many_users():
         return calls_of(lambda: loop.submit(**{f"p{one}": of(f"u{one}", gpus=0, cpu="1m") for one in range(users)}))
 
     assert calls(100) < 4.2 * calls(25)
+
+
+def test_free_room_goes_to_the_user_in_turn_among_unlike_jobs_that_have_waited():
+    world = Team(3)
+    world.submit(a=of("ann", 3))
+    world.submit(older=of("ann", cpu="1m"))
+    world.submit(younger=of("bob", cpu="2m"))
+
+    assert world.end("a") == "y"
