@@ -1,9 +1,12 @@
 """Small plays of the backlog for the guard of work. Dice say what takes how long, so each run is the same."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from unittest.mock import patch
 
 from dra_bench.backlog import Backlog, BacklogPlay
+from dra_bench.backlog_mixes import ALL_TRAITS
+from dra_bench.backlog_traits.probes import Probes
+from dra_bench.backlog_traits.trait import Trait
 from dra_bench.world import node_name
 from dra_operator.roles.scheduler.samplers import queue_positions
 from dra_scheduling.basics.times import time_of
@@ -15,24 +18,41 @@ from dra_soak.stored import devices_of
 SMALL = Backlog(32, 40)
 """It has more sets of equal jobs than are asked after each change."""
 SETTLE_SECONDS = 2_400.0
+SMALL_MIX, MIX_SETTLE_SECONDS = Backlog(6, 6), 120.0
+"""The traits add two nodes and four jobs."""
 FORECAST_SECONDS = 900.0
 """The forecast has a row of its own. At its usual pace it would hide all other work."""
 
 
 def at_rest(*settings: tuple[str, str]) -> BacklogPlay:
     """Return a play in which the first victims have left, and the safety net has passed."""
-    play = BacklogPlay(SMALL, 0, replica=Replica)
+    return _settled(SMALL, SETTLE_SECONDS, settings)
+
+
+def _settled(
+    row: Backlog, seconds: float, settings: Sequence[tuple[str, str]] = (), traits: Sequence[type[Trait]] = ()
+) -> BacklogPlay:
+    play = BacklogPlay(row, 0, replica=Replica, traits=traits)
     play.scheduler.environment.update(settings)
     play.others.start()
     play.scheduler.start()
-    play.site.loop.advance(SETTLE_SECONDS)
+    play.site.loop.advance(seconds)
     return play
 
 
 def after(change: Callable[[BacklogPlay], None], seconds: float) -> Callable[[], None]:
     """Return what plays a change of the cluster at rest, and so many seconds from then on."""
-    play = at_rest(MEASURED) if change is idle_pods else at_rest()
+    return _going_on(at_rest(MEASURED) if change is idle_pods else at_rest(), change, seconds)
 
+
+def with_everything(seconds: float) -> Callable[[], None]:
+    """Return what plays so many seconds of arrivals and ends in the cluster with all traits."""
+    with patch.object(queue_positions, "ROUND_SECONDS", FORECAST_SECONDS):
+        play = _settled(SMALL_MIX, MIX_SETTLE_SECONDS, traits=(*ALL_TRAITS, Probes))
+    return _going_on(play, arrivals, seconds)
+
+
+def _going_on(play: BacklogPlay, change: Callable[[BacklogPlay], None], seconds: float) -> Callable[[], None]:
     def go_on() -> None:
         evictions = play.site.evictions
         change(play)

@@ -55,6 +55,7 @@ ROWS: Mapping[str, Callable[[], Play]] = {
     "backlog-quiet": partial(backlog_rows.after, backlog_rows.nothing, 1_000),
     "backlog-idle-pods": partial(backlog_rows.after, backlog_rows.idle_pods, 700),
     "backlog-maintenance": partial(backlog_rows.after, backlog_rows.maintenance, 600),
+    "backlog-everything": partial(backlog_rows.with_everything, 20),
 }
 """Each builds its cluster, and returns what is to be counted."""
 
