@@ -9,6 +9,7 @@ import msgspec
 
 from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.reports.instance_type_tables import types_of
+from dra_cli.reports.job_list.stalled_pods import outage_text
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -141,6 +142,8 @@ def _waits(
     phase = next((kind for kind in PHASES if not claim.holds(kind)), None)
     promised = claim.condition(life_cycle.DEVICES_AS_PROMISED)
     if phase is None:
+        if outage := outage_text(node):
+            yield NodeClaimWait("", "", f"its node to be ready again: {outage}")
         if promised is not None and promised.status == "False":
             yield NodeClaimWait(promised.type, promised.reason, promised.message)
         return

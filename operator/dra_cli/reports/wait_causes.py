@@ -18,6 +18,7 @@ from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, i
 from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
 from dra_scheduling.fit.plugins.node_unschedulable import stored_maintenance_reason
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED, is_stored_reservation
+from dra_scheduling.model.crds.bind_faults import KEEP_FAILING
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, claim_keys
 from dra_scheduling.provisioning.who_provisions import NO_NEW_NODE, NOT_SCHEDULED, WAITING_FOR_NODE
 from dra_scheduling.volumes.pod_volumes import CLAIM_NOT_FOUND, is_stored_missing_claim
@@ -41,6 +42,7 @@ _ROOM = PendingCause("InsufficientResource", "Too little CPU or memory")
 _RESERVED = PendingCause(NODE_RESERVED, "Room is reserved for another job")
 _NEW_NODE = PendingCause(NOMINATED, "A new node is coming", "info")
 _VICTIMS = PendingCause(WAITING_FOR_VICTIMS, "Pods are making room", "info")
+_BINDS = PendingCause("BindsKeepFailing", "Its binds keep failing", "bad")
 _GANG = PendingCause("GangDoesNotFit", "The gang does not fit")
 _NO_NODE = PendingCause(UNSCHEDULABLE, "No node fits")
 _QUEUE = PendingCause("QueueInvalid", "Its queue cannot be used", "bad")
@@ -190,6 +192,8 @@ def _closed_by_maintenance(clauses: Sequence[tuple[int, str]]) -> list[tuple[Pen
 def _cause_on_nodes(message: str) -> PendingCause | None:
     if is_stored_reservation(message):
         return _RESERVED
+    if message.startswith(KEEP_FAILING):
+        return _BINDS
     if is_stored_unserved(message):
         return _UNSERVED
     if room := stored_shortage(message):

@@ -86,7 +86,7 @@ def test_explain_says_what_the_new_node_of_a_pod_lacks():
 
     said = dra("explain", "pod", "p", "-f", "-", "-o", "table", text=yaml.safe_dump_all(manifests(world)))
 
-    assert f'and is not set up: node n offers no "{GPU}" yet' in " ".join(said.out.split())
+    assert " ".join(said.out.split()).count(f'and is not set up: node n offers no "{GPU}" yet') == 1
 
 
 @pytest.mark.parametrize(

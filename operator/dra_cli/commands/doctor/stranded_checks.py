@@ -1,19 +1,22 @@
 """What is stranded: pods while no scheduler runs, and NodeClaims, BindRequests and bound pods that wait too long."""
 
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.leader_checks import leading_shards
 from dra_cli.emulation.instance_catalogue import Catalogue
+from dra_cli.reports.job_list.stalled_pods import outage_text
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.leases import has_scheduler
+from dra_cli.sources.written_state import written_reason
 from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role, Settings
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.crds.bind_faults import KEEP_FAILING
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -65,6 +68,8 @@ async def check_waits(cluster: ExaminedCluster, installation: Installation) -> l
         *failing_types(objects, now),
         *overdue_binds(cluster.objects(BindRequest), installation.settings_of(Role.BINDER), now),
         *overdue_starts(cluster.objects(Pod), installation.settings_of(Role.SCHEDULER), now),
+        *failing_binds(cluster.objects(Pod)),
+        *pods_on_dead_nodes(cluster.objects(Node, Pod), installation.settings_of(Role.SCHEDULER)),
     ]
 
 
@@ -122,6 +127,25 @@ def overdue_starts(objects: Iterable[KubernetesObject], settings: Settings, now:
     ours = (pod for pod in objects if isinstance(pod, Pod) and pod.spec.scheduler_name in settings.scheduler_name)
     if names := tuple(sorted(f"{pod.key} on {pod.spec.node_name}" for pod in ours if start_deadline(pod) <= now)):
         yield _overdue(WaitKind.KUBELET, names)
+
+
+def failing_binds(objects: Iterable[KubernetesObject]) -> Iterator[Diagnosis]:
+    """Yield the pods that wait because their binds have failed again and again on the nodes that fit them."""
+    waiting = (pod for pod in objects if isinstance(pod, Pod) and not (pod.spec.node_name or pod.is_finished))
+    failing = (pod for pod in waiting if (written := written_reason([pod])) and KEEP_FAILING in written.message)
+    if names := tuple(sorted(str(pod.key) for pod in failing)):
+        remedy = "read the causes: `kubectl get events -A --field-selector reason=BindFailed`"
+        yield Diagnosis(Health.WARNING, f"the binds of pod {some_of(names)} keep failing", remedy, names)
+
+
+def pods_on_dead_nodes(objects: Sequence[KubernetesObject], settings: Settings) -> Iterator[Diagnosis]:
+    """Yield our pods on nodes that are down. They keep their devices and their quota until they are deleted."""
+    down = {one.name for one in objects if isinstance(one, Node) and outage_text(one)}
+    there = (pod for pod in objects if isinstance(pod, Pod) and pod.spec.node_name in down and not pod.is_finished)
+    ours = (pod for pod in there if pod.spec.scheduler_name in settings.scheduler_name)
+    if names := tuple(sorted(f"{pod.key} on {pod.spec.node_name}" for pod in ours)):
+        remedy = "repair the node, or delete it if its machine is gone"
+        yield Diagnosis(Health.WARNING, f"the node of pod {some_of(names)} is not ready", remedy, names)
 
 
 def _overdue(awaited: WaitKind, names: tuple[str, ...]) -> Diagnosis:

@@ -23,6 +23,7 @@ from dra_cli.reports.explain.wait_summary import summary_in, warnings_about, wit
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
 from dra_cli.reports.job_list.eviction_risks import eviction_risk
 from dra_cli.reports.job_list.returning_jobs import returning_jobs
+from dra_cli.reports.job_list.stalled_pods import stall_text
 from dra_cli.reports.queue_tables import first_of
 from dra_cli.sources.shard_filter import SHOWN_SHARDS
 from dra_cli.sources.snapshots import ReadScope, Snapshot
@@ -187,8 +188,10 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
 
 
 def _risk(snapshot: Snapshot, pods: Sequence[Pod]) -> tuple[Item, list[str]]:
-    risk = eviction_risk(snapshot, pods)
-    return ({"evictionRisk": write_value(risk)}, [str(risk)]) if risk else ({}, [])
+    if (risk := eviction_risk(snapshot, pods)) is None:
+        return {}, []
+    is_stalled = all(stall_text(snapshot.cluster, pod) for pod in pods if pod.spec.node_name and not pod.is_finished)
+    return {"evictionRisk": write_value(risk)}, [risk.sentence("Is bound") if is_stalled else str(risk)]
 
 
 def _threats(snapshot: Snapshot, pods: Sequence[Pod]) -> tuple[Item, list[str]]:

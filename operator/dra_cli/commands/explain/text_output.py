@@ -38,7 +38,9 @@ def summary_block(title: str, summary: WaitSummary) -> Paragraph:
 def pod_title(explanation: Explanation, summary: WaitSummary | None = None) -> str:
     """Return the pod with its state, and the job that it is part of."""
     name = f"Pod {explanation.pod.key}"
-    return f"{name}: {explanation.outcome}" + (f", in {summary.subject}" if summary and summary.subject != name else "")
+    is_repeated = summary is not None and summary.cause == f"it {explanation.outcome}"
+    outcome = explanation.outcome.partition(", ")[0] if is_repeated else explanation.outcome
+    return f"{name}: {outcome}" + (f", in {summary.subject}" if summary and summary.subject != name else "")
 
 
 def explanation_blocks(

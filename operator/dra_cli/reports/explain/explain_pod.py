@@ -18,6 +18,7 @@ from dra_cli.reports.explain.remedies import POD_REMEDIES, single_changes
 from dra_cli.reports.explain.score_rows import ScoreGroup, score_groups
 from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.reports.instance_type_views import ProvisioningExplanation, explain_provisioning
+from dra_cli.reports.job_list.stalled_pods import stall_text
 from dra_cli.reports.nodeclaim_progress import setup_remark
 from dra_cli.reports.queue_tables import QueueReport, queue_report
 from dra_cli.reports.simulation_result import Simulation
@@ -282,6 +283,7 @@ def state_text(cluster: Cluster, pod: Pod) -> str:
     if pod.spec.node_name:
         faults = f", and {faults_text(cluster, pod)}" if cluster.faults.of(pod) else ""
         faults += f", and {collision.text_for(pod)}" if (collision := Collisions(cluster).of(pod)) else ""
+        faults += f", but {stall}" if (stall := stall_text(cluster, pod)) else ""
         return f"is bound to node {pod.spec.node_name}{_closed_text(cluster, pod.spec.node_name)}{faults}"
     if pod.metadata.is_deleting:
         return "is being deleted"

@@ -92,8 +92,10 @@ from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.events import BIND_FAILED
 from dra_scheduling.model.node_faults import mark_text
 from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.nodeclaims.conditions import DEVICES_AS_PROMISED, LABELS_AS_PROMISED
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.provisioning.gangs.waiting import awaits_node_for_victims
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import unused_nodes_for
 from dra_scheduling.queues.queue_tree import NO_QUEUE
 from dra_scheduling.queues.quota_waits import QuotaWait, stored_cause
 from dra_scheduling.state.assignments import Refused
@@ -120,6 +122,7 @@ NEXT_ATTEMPT = "at the scheduler's next attempt"
 ONCE_BOUND = "once a bind succeeds"
 WAIT = "wait: "
 JUST_WAIT = f"{WAIT}it is expected to start without any change"
+UNTIL_GIVEN_UP = f"{WAIT}if that node refuses it for DRA_GATE_TIMEOUT_SECONDS, it is given up, and another is planned"
 NOT_ALL_TRIED = "none was found, but the job is too large to try every change"
 
 
@@ -340,6 +343,10 @@ def _with_supply(summary: WaitSummary, trial: JobTrial, found: Explanation, now:
         or summary.start in {ONCE_FREE, NEXT_ATTEMPT, ONCE_BOUND}
     ):
         return summary
+    if broken := _broken_promise(cluster, found.pod):
+        summary = replace(summary, cause=f"{summary.cause}. {broken}", start=summary.start.removesuffix(NODE_ON_OFFER))
+        if not found.supply.refusals:
+            summary = replace(summary, first_step=UNTIL_GIVEN_UP, no_remedy="")
     job = cluster.jobs.job_of(found.pod)
     is_planned = job.is_gang and not trial.is_spent and not awaits_node_for_victims(cluster, job)
     gang = [one for one in trial.pods if not is_stand_in(one)] if is_planned else []
@@ -350,6 +357,15 @@ def _with_supply(summary: WaitSummary, trial: JobTrial, found: Explanation, now:
     if lack.step and not (summary.first_step or summary.remedies or (found.job and found.job.victims)):
         return replace(summary, first_step=lack.step, no_remedy="")
     return summary
+
+
+def _broken_promise(cluster: Cluster, pod: Pod) -> str:
+    """Return how an empty node that was launched for the pod differs from its type, else nothing."""
+    for claim, node in unused_nodes_for(cluster, pod):
+        conditions = filter(None, map(claim.condition, (DEVICES_AS_PROMISED, LABELS_AS_PROMISED)))
+        if differences := [one.message for one in conditions if one.status == "False"]:
+            return f"Node {node.name} was launched for it, but {'; '.join(differences)}"
+    return ""
 
 
 def _or_waiting(summary: WaitSummary, line: PositionRow | None) -> WaitSummary:

@@ -41,8 +41,12 @@ class EvictionRisk(Value, frozen=True, kw_only=True, omit_defaults=False):
     borrows: bool
     text: str
 
+    def sentence(self, state: str) -> str:
+        """Return the risk in a sentence that begins with what the pods do."""
+        return f"{state}{f' in queue {self.queue}' if self.queue else ''}; {self.text}."
+
     def __str__(self) -> str:
-        return f"Runs{f' in queue {self.queue}' if self.queue else ''}; {self.text}."
+        return self.sentence("Runs")
 
 
 class _Class(NamedTuple):
