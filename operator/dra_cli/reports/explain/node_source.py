@@ -96,22 +96,24 @@ def _of_karpenter(cluster: Cluster, pod: Pod, why: str) -> NodeSource:
     return NodeSource(Who.KARPENTER, why)
 
 
-class NoNewNode(msgspec.Struct, frozen=True):
+class LaunchObstacle(msgspec.Struct, frozen=True):
     """Why no node can be launched for a job, and what would remove that obstacle, if that is plain."""
 
     why: str
     step: str = ""
 
 
-def no_new_node(cluster: Cluster, supply: ProvisioningExplanation, gang: Sequence[Pod], now: str) -> NoNewNode | None:
+def no_new_node(
+    cluster: Cluster, supply: ProvisioningExplanation, gang: Sequence[Pod], now: str
+) -> LaunchObstacle | None:
     """Return what the nearest instance type lacks, None if a plan has nodes. The pods in `gang` start together."""
     if not supply.refusals:
         refused = plan(cluster, gang, PlanOptions(now=now)).refused if gang[1:] else ()
-        return NoNewNode(reasons_text(refused[0].reasons)) if refused else None
+        return LaunchObstacle(reasons_text(refused[0].reasons)) if refused else None
     miss = supply.nearest_miss
     template = miss and not miss.view.is_foreign and cluster.inventory.template(miss.view.node_pool)
     if miss is None or not template:
-        return NoNewNode(reasons_text(fold(supply.refusals)))
+        return LaunchObstacle(reasons_text(fold(supply.refusals)))
     table = cluster.inventory.table(template)
     (machine,) = table.members(table.named((miss.view.name,)))
     if lack := _lack_of_devices(cluster, miss, machine):
@@ -120,19 +122,19 @@ def no_new_node(cluster: Cluster, supply: ProvisioningExplanation, gang: Sequenc
     if not (reasons := [one for one in miss.reasons if one.reason != LIMIT_REACHED.reason]):
         return _at_limit(template, machine, Limits(cluster).in_the_way(template, table, machine))
     nearest = f"InstanceType {machine.instance_type} of NodePool {template.name}"
-    return NoNewNode(f"{nearest}{' comes closest' if supply.groups[1:] else ''}: {reasons_text(reasons)}")
+    return LaunchObstacle(f"{nearest}{' comes closest' if supply.groups[1:] else ''}: {reasons_text(reasons)}")
 
 
-def _at_limit(template: PoolTemplate, machine: Machine, needed: dict[str, int]) -> NoNewNode:
+def _at_limit(template: PoolTemplate, machine: Machine, needed: dict[str, int]) -> LaunchObstacle:
     present = ", ".join(f"{name}: {amount_text(name, template.limits[name])}" for name in needed)
     raised = ", ".join(f"{name}: {amount_text(name, amount)}" for name, amount in needed.items())
-    return NoNewNode(
+    return LaunchObstacle(
         f"the limits of NodePool {template.name} ({present}) leave no room for InstanceType {machine.instance_type}",
         f"raise the limits of NodePool {template.name} to at least {raised}",
     )
 
 
-def _lack_of_devices(cluster: Cluster, miss: TypeGroup, machine: Machine) -> NoNewNode | None:
+def _lack_of_devices(cluster: Cluster, miss: TypeGroup, machine: Machine) -> LaunchObstacle | None:
     """Return what the type leaves unsaid of the devices that the pod asks for, None if it describes them."""
     if not missing_of(miss.view.requests):
         return None
@@ -141,11 +143,11 @@ def _lack_of_devices(cluster: Cluster, miss: TypeGroup, machine: Machine) -> NoN
     groups = cluster.inventory.instance_types[machine.instance_type].spec.devices.groups
     if not groups:
         step = f"describe the devices of {named} in its spec.devices; `dra instancetype from-node` prints them"
-        return NoNewNode(f"{subject} has no spec.devices", step)
+        return LaunchObstacle(f"{subject} has no spec.devices", step)
     unsaid = (name for count in miss.view.requests if count.missing for name in _unsaid(cluster, count, groups))
     if names := in_short(list(dict.fromkeys(unsaid)), MOST_NAMED):
         step = f"if its devices have {names}, say so in the spec.devices of {named}"
-        return NoNewNode(f"no device of {subject} has {names}, which a selector reads", step)
+        return LaunchObstacle(f"no device of {subject} has {names}, which a selector reads", step)
     return None
 
 
