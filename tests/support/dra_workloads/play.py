@@ -56,17 +56,28 @@ class Play:
             self._wait(turns.ask(after_restart=False).is_set)
             self._note(title := "the end")
             assert self._serving or not self._life.service, f"{self._life.service} has no ready replica"
-            strangers = [
-                pod["metadata"]["name"] for pod in self._pods.values() if "ownerReferences" not in pod["metadata"]
-            ]
-            self._act(Step(delete=tuple(strangers), remove=tuple(self.ground.workloads), serving=0))
-            self._come_to_rest(0, turns)
+            self._delete_all(turns)
         except (AssertionError, ApiError) as error:
             details = describe_namespace(self._api, self.ground.name, self._kueues_workloads.values())
             for name in list(self.ground.workloads):
                 self.ground.remove_workload(name)
             return "\n".join([f"{self.ground.name}, {title}: {error}", "", *self._history, "", *details])
         return ""
+
+    def _delete_all(self, turns: Turns) -> None:
+        """Running strangers go last: a workload's pending pods outlive it for a while, and would get their room."""
+        strangers = {
+            pod["metadata"]["name"]: pod for pod in self._pods.values() if "ownerReferences" not in pod["metadata"]
+        }
+        last = tuple(name for name, pod in strangers.items() if state_of(pod) == "running")
+        first = tuple(name for name in strangers if name not in last)
+        running = Counter(part_of(strangers[name]) for name in last)
+        for step in (
+            Step(delete=first, remove=tuple(self.ground.workloads), running=running, serving=0),
+            Step(delete=last, serving=0),
+        ):
+            self._act(step)
+            self._come_to_rest(0, turns)
 
     def _act(self, step: Step) -> None:
         self._step, self._evictions, self._changed = step, Counter(), time.monotonic()
