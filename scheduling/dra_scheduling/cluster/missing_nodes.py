@@ -12,7 +12,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.restricted_nodes import is_down
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.cluster.node_gpus import NodeGpus
-from dra_scheduling.cluster.restarts import lost_pods
+from dra_scheduling.cluster.restarts import first_lost_pod
 from dra_scheduling.model.pods import CORDON_TAINT, Node, Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.shortage import NodeLoss, parts_of
@@ -105,7 +105,8 @@ def why_quota_is_kept(cluster: Cluster, pods: Sequence[Pod], *, stops_gang: bool
         return "a service"
     if stops_gang:
         return "a gang"
-    return "pods that might not come back" if lost_pods(cluster, [pod for pod in pods if pod.spec.node_name]) else ""
+    bound = [pod for pod in pods if pod.spec.node_name]
+    return "pods that might not come back" if first_lost_pod(cluster, bound) else ""
 
 
 def is_within_part(cluster: Cluster, queue: str, demand: Amounts) -> bool:

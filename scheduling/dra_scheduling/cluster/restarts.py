@@ -8,6 +8,7 @@ at the price of a node.
 from collections.abc import Iterable, Sequence
 from enum import Enum
 from math import inf
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -42,11 +43,19 @@ _RISKS = {
 REFUSED_BY_QUEUE = "would not be admitted by its queue again"
 
 
-def lost_pods(cluster: Cluster, pods: Sequence[Pod], *, gone: Iterable[Pod] = ()) -> dict[ObjectKey, str]:
-    """Return those of the pods that might not come back if all leave, each with words that follow its name."""
-    found = {pod.key: _RISKS[risk] for pod in pods if (risk := return_risk(cluster.jobs, (pod,)))}
-    replaced = [pod for pod in pods if pod.key not in found]
-    return found | dict.fromkeys(queue_refusals(cluster, replaced, gone=gone), REFUSED_BY_QUEUE)
+class LostPod(NamedTuple):
+    """A pod that might not come back. `why` follows its name."""
+
+    key: ObjectKey
+    why: str
+
+
+def first_lost_pod(cluster: Cluster, pods: Sequence[Pod], *, gone: Iterable[Pod] = ()) -> LostPod | None:
+    """Return one of the pods that might not come back if all leave. The queues are asked last: that takes a trial."""
+    for pod in pods:
+        if risk := return_risk(cluster.jobs, (pod,)):
+            return LostPod(pod.key, _RISKS[risk])
+    return next((LostPod(key, REFUSED_BY_QUEUE) for key in queue_refusals(cluster, pods, gone=gone)), None)
 
 
 def queue_refusals(

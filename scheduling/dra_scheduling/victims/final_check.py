@@ -17,7 +17,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.collisions import Collision, Contested
 from dra_scheduling.cluster.missing_nodes import MissingNodes
 from dra_scheduling.cluster.pod_placement import NodeHints, decide_pod
-from dra_scheduling.cluster.restarts import REFUSED_BY_QUEUE, ReturnRisk, lost_pods, queue_refusals
+from dra_scheduling.cluster.restarts import REFUSED_BY_QUEUE, ReturnRisk, first_lost_pod, queue_refusals
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
@@ -389,7 +389,8 @@ def _of_unstarted(cluster: Cluster, eviction: NeverStarted, settings: EvictionSe
         yield "it belongs to a gang, or another program manages its job"
     if any(entry.resource_claim_name for entry in pod.spec.resource_claims) or jobs.kubernetes.claims_of(pod):
         yield CLAIM_SHARED
-    yield from (f"it {why}" for why in lost_pods(cluster, (pod,)).values())
+    if lost := first_lost_pod(cluster, (pod,)):
+        yield f"it {lost.why}"
     yield from _of_one_pod(cluster, pod, (), settings, now)
     if retries < math.inf and eviction.losses.with_pod(pod) >= retries:
         yield f"it {ReturnRisk.LAST_RETRY.value}"

@@ -3,9 +3,10 @@
 import pytest
 from msgspec.structs import replace
 
+from dra_cases.call_counts import calls_to
 from dra_cases.fleet import NOW, Fleet
 from dra_cases.fleet_steps import Api
-from dra_scheduling.cluster.restarts import lost_pods, queue_refusals
+from dra_scheduling.cluster.restarts import REFUSED_BY_QUEUE, first_lost_pod, queue_refusals
 from dra_scheduling.disruption import (
     AbandonDecision,
     DisruptionView,
@@ -112,8 +113,17 @@ def test_pods_that_leave_together_count_together():
     fleet = three_pods(queue("team", 2))
     pods = [fleet.cluster.pod(ObjectKey("default", name)) for name in ("of-a", "of-b")]
 
-    assert list(lost_pods(fleet.cluster, pods)) == [pods[1].key]
+    assert first_lost_pod(fleet.cluster, pods) == (pods[1].key, REFUSED_BY_QUEUE)
     assert len(stuck(fleet, "a", "b")) == 1
+
+
+def test_a_pod_without_a_controller_spares_the_trial_of_the_queues():
+    fleet = three_pods(queue("team", 2))
+    asking, bare = (fleet.cluster.pod(ObjectKey("default", name)) for name in ("of-a", "of-b"))
+    fleet.cluster.apply(bare := replace(bare, metadata=replace(bare.metadata, owner_references=())))
+
+    assert first_lost_pod(fleet.cluster, [asking, bare]).key == bare.key
+    assert calls_to(lambda: first_lost_pod(fleet.cluster, [asking, bare]), queue_refusals) == [0]
 
 
 def test_the_pods_of_an_earlier_decision_come_first():
