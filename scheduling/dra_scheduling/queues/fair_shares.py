@@ -10,7 +10,7 @@ from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.metadata.guest_pods import GUEST_QUEUE
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, Amounts, QueueCharges, has_devices
 from dra_scheduling.queues.queue_spec import guaranteed
-from dra_scheduling.queues.queue_tree import QueueTree
+from dra_scheduling.queues.queue_tree import QueueTree, usable_quota
 from dra_scheduling.queues.resource_shares import ResourceShares
 from dra_scheduling.queues.share_claims import ShareBids, UsableCharges
 from kube_cel.quantity import NANO_PER_UNIT
@@ -60,6 +60,11 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         """Whether the queue's own pods stay within what it has `deserved`. For a job's rights, ask `quota_position`."""
         leaf = self.tree.leaf(queue)
         return not self.above_share(leaf, demand, self.deserved(leaf))
+
+    def covers_children(self, parent: str, resource: str) -> bool:
+        """Whether the parent's quota covers what all its children can use of theirs, so that these are guaranteed."""
+        given = sum(usable_quota(self.tree, self.charges, one, resource) for one in self.tree.children(parent))
+        return min(given, INFINITE) <= self.deserved(parent).get(resource, 0)
 
     def uncounted(self, demand: Amounts) -> Container[str]:
         """Return all resources that `counts` leaves out."""

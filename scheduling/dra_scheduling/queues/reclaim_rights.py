@@ -42,7 +42,6 @@ from dra_scheduling.queues.amounts import (
     has_devices,
 )
 from dra_scheduling.queues.fair_shares import ShareTable
-from dra_scheduling.queues.queue_tree import usable_quota
 from dra_scheduling.queues.share_balance import (
     LowerJobs,
     OtherJobs,
@@ -449,11 +448,7 @@ class ReclaimRights:
     def _guaranteed_by(self, parent: str) -> frozenset[str]:
         """Return the resources in which the parent's quota covers what all its children can use of theirs."""
         if parent not in self._guaranteed:
-            tree, charges = self._table.tree, self._table.charges
-            own, children = self._table.deserved(parent), tree.children(parent)
-            names = self.claimed_from(parent)
-            sums = {name: sum(usable_quota(tree, charges, one, name) for one in children) for name in names}
-            covered = (name for name, amount in sums.items() if min(amount, INFINITE) <= own[name])
+            covered = (name for name in self.claimed_from(parent) if self._table.covers_children(parent, name))
             self._guaranteed[parent] = frozenset(covered)
         return self._guaranteed[parent]
 

@@ -89,6 +89,19 @@ def test_behind_a_short_backlog_the_department_that_is_further_below_its_share_g
     assert refusals_ahead_of_a_job_within_quota(2 * LONG_ROUND) == 2 * LONG_ROUND
 
 
+def test_a_quota_that_the_department_does_not_cover_lets_no_job_pass_a_backlog_only_to_be_reclaimed() -> None:
+    loop = OneNode(8)
+    queues = queue("x", 4), queue("x/a"), queue("y", 4), queue("y/b", 4), queue("y/c", 4)
+    backlog = pod("a", count=4 * LONG_ROUND, asks={GPU: 5}, priority=9)
+    owed, uncovered = (pod(name, asks={GPU: 4}) for name in "ac")
+    loop.add(*queues, pods={"b": pod("b", count=4, runs="n"), "backlog": backlog, "a": owed, "c": uncovered})
+
+    while not (decisions := loop.decide(100)).assignments:
+        assert decisions.outcomes
+
+    assert [one.pod.metadata.name for one in decisions.assignments] == ["a"]
+
+
 def test_a_pod_that_was_refused_often_does_not_lose_its_attempt_to_new_pods() -> None:
     loop = OneNode(2)
     running = {name: pod("a", runs="n") for name in ("a1", "a2")}
