@@ -107,6 +107,17 @@ def in_a_full_department(own):
     return [*MODELS[:2], department, *teams, *pods, *waiting("new", "a", 1, model="h100")]
 
 
+def beside_a_gang_on_both_models():
+    """Return how a job waits for the CPUs that a gang takes beside an idle H100. Both queues borrow L4s."""
+    queues = (
+        ev.QueueSet(name, h100, models=(ev.ModelTerms("h100", h100), ev.ModelTerms("l4", l4)))
+        for name, h100, l4 in (("a", 1, 0), ("b", 3, 0), ("c", 0, 4))
+    )
+    bound = (ev.Bound(f"old{at}", node, is_ready=True) for at, node in enumerate("nm"))
+    pods = *waiting("old", "b", 3, 3, minimum=2, cpus=60), *bound, *running("own", "a", 1, on="m")
+    return [*MODELS[:2], *queues, *pods, *waiting("new", "a", 1, model="h100", cpus=60)]
+
+
 def paying_a_surplus(count, *edits):
     """Return how a borrower reclaims from a queue with a share of two, and a gang of so many."""
     pods = *running("old", "b", *[1] * count, minimum=1, is_semi=True), *running("own", "a", 4 - count)
@@ -141,7 +152,7 @@ def stopping_beside_a_victim(count):
     return [*cluster, *pods, *new, *promised, *evicted, 1, *ends]
 
 
-def beside_a_displaced_gang(*sizes, room=4):
+def beside_a_displaced_gang(*sizes):
     """Return how one pod takes a victim, and another the room that was promised to a gang of these sizes."""
     slow = *running("slow", "", 4, on="m", is_rivals=True), ev.Deleted("slow0")
     pods = *running("x", "", 1, is_rivals=True), *running("old", "b", 1), *slow
@@ -149,7 +160,7 @@ def beside_a_displaced_gang(*sizes, room=4):
     promised = [ev.Nominated(f"gang{at}", node) for at, node in enumerate(places)]
     withdrawn = (one._replace(node="") for one in promised)
     new = *waiting("new", "a", 1, 1), *withdrawn, ev.Nominated("new1", "n"), *evicting("old0"), ev.Bound("new1", "n")
-    return [NODE._replace(gpus=room), SECOND, B._replace(quota=0), *pods, *gang, *promised, 10, *new, ev.Gone("gang0")]
+    return [SECOND, B._replace(quota=0), *pods, *gang, *promised, 10, *new, ev.Gone("gang0")]
 
 
 def beside_own_pod(priority):
@@ -227,6 +238,7 @@ PLANTED = {
     ),
     "a held place leaves the job its memory": ("late", [ev.Held(places=(PLACE,)), *waiting("new", "a", 1, **GIB_56)]),
     "a sibling's other model fills the limit against a team that borrows nothing": ("late", in_a_full_department(1)),
+    "a team that borrows in sum meets no limit": ("late", beside_a_gang_on_both_models()),
     "a queue pays within its share of a model": ("fair", paying_on_l4(2)),
     "a queue loses its quota to spare a pod that would not come back": ("quota", [*SPARING, *evicting("big0")]),
     "a job waits an hour for a pod that is not its victim": ("late", awaiting(3600)),
@@ -324,7 +336,7 @@ PLANTED = {
         "needless",
         [B._replace(quota=0), *LENT, *NEW, *evicting("old0", "old1", "old2")],
     ),
-    "a victim beside room that no displaced gang was promised": ("needless", beside_a_displaced_gang(1, 1, room=5)),
+    "a later pod displaces two members, and leaves the room of one": ("needless", beside_a_displaced_gang(1, 1)),
     "a whole gang for its surplus": (
         "needless",
         [B._replace(quota=0), *running("old", "b", 2, 2, minimum=1), *NEW, *evicting("old0", "old1")],
@@ -370,7 +382,6 @@ RIGHT = {
     "a sibling's other model fills the limit against a team that borrows in sum": in_a_full_department(2),
     "a placeholder puts no job of its queue above quota": beside_own_pod(-10),
     "a later pod displaces a member that is larger than itself": beside_a_displaced_gang(2),
-    "it displaces two members of its own size": beside_a_displaced_gang(1, 1),
     "a placeholder has no fair share": [
         *SHARED,
         *running("old", "b", 2, priority=-10),

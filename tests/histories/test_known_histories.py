@@ -272,9 +272,5 @@ def test_the_gpus_that_another_scheduler_has_won_are_no_room_that_would_spare_a_
     assert judged(plan_of(13_001_263))[1] == []
 
 
-def test_a_gang_that_a_later_pod_displaces_makes_no_earlier_victim_needless():
-    assert judged(plan_of(20_000_223))[1] == []
-
-
 def test_no_place_is_owed_that_was_lost_in_the_instant_in_which_the_scheduler_stopped():
     assert judged(plan_of(12_000_817))[1] == []

@@ -240,7 +240,9 @@ class Borrowed:
         return pool != REMAINDER and job.priority < NON_PREEMPTIBLE and not job.is_semi
 
     def _is_of_other_model(self, gang: Gang) -> bool:
-        """Whether it is borrowed at most in models that the job may not use, whose queue borrows in sum."""
+        """Whether it fills a department's limit with other models, which a team that borrows in sum does not get."""
+        if not any(self._books.below(one, gang.running) for one in self._room.full_departments):
+            return False
         ask, queue, by_model = self._room.ask, self._job.queue, self._quotas.by_model
         usable = {model for model, left in ask.most if left > 0}
         pools = [one for one in self._quotas.pools(gang.workload) if one not in self._own_pools]

@@ -65,6 +65,12 @@ class Room:
         self._kept |= {one: self._kept_by_count.get(one, 0) for one in nodes}
         self._answers.clear()
 
+    @property
+    def full_departments(self) -> list[ev.QueueSet]:
+        """The ancestors of the job's queue whose limit keeps it out while no pod goes."""
+        ancestors = (one for one in self._books.path(self.ask.job.queue) if one.name != self.ask.job.queue)
+        return [one for one in ancestors if not self._is_below_limit(one, self._bound)]
+
     def fits(self, gone: Collection[Member]) -> bool:
         key = gone = frozenset(gone)
         if key not in self._answers:

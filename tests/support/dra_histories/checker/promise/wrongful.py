@@ -384,7 +384,7 @@ class Decision:
         room = room_behind_earlier_jobs(books, quotas, self._ask, self._own, self._others)
         if not room:
             return None
-        for node, size in (*zip(nodes, self._for_others, strict=False), *self._left_by_displaced()):
+        for node, size in zip(nodes, self._for_others, strict=False):
             room.keep(node, size)
         room.ask = room.ask._replace(sizes=[*self._ask.sizes, *self._for_others[len(nodes) :]])
         return Borrowed(books, quotas, self._wrongs.grants, room, terms)
@@ -462,23 +462,20 @@ class Decision:
         ask = self._ask._replace(sizes=sizes, most=tuple(one for one in left if one[0]))
         room = Room(books, ask, self._own, closed, self._others)
         room.open([one.name for one in books.all_nodes() if one.name not in books.nodes][:machines])
-        for node, amount in (*_of_other_schedulers(books), *self._left_by_displaced()):
+        for node, amount in _of_other_schedulers(books):
             room.keep(node, amount)
+        for pod in self._displaced_by_others():
+            room.keep(pod.nomination[1], max(pod.made.gpus - self._promised_to_others(pod.nomination[1]), 0))
         for node in () if self.is_within_quota else promised & reserved.keys():
             # It may share a reserved node only if that leaves the reserving job its room.
             room.keep(node, gpus(one for one in reserved[node].members if not (one.node or one.is_nominated)))
         return room.fits(gone)
 
-    def _left_by_displaced(self) -> Iterator[tuple[str, float]]:
-        """Yield the nodes and GPUs that other pods have freed of promises, which may have been after this decision."""
-        pods, now = self._books.pods.values(), self._books.now
-        withdrawn = [one for one in pods if not (one.node or one.is_nominated) and one.nomination[0] == now]
-        # A gang loses its promises together, also on nodes that nobody has taken.
-        losers = {one.gang for one in withdrawn if self._promised_to_others(one.nomination[1])}
-        displaced = [one for one in withdrawn if one.gang in losers]
-        for node in sorted({one.nomination[1] for one in displaced}):
-            freed = gpus(one for one in displaced if one.nomination[1] == node)
-            yield node, max(freed - self._promised_to_others(node), 0)
+    def _displaced_by_others(self) -> list[Member]:
+        """Return the nominees whose place may have gone to another pod only after this decision."""
+        pods = self._books.pods.values()
+        withdrawn = (one for one in pods if not (one.node or one.is_nominated) and one.nomination[0] == self._books.now)
+        return [one for one in withdrawn if self._promised_to_others(one.nomination[1])]
 
     def _promised_to_others(self, node: str) -> float:
         new = self._books.now, node
