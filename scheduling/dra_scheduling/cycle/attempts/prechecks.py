@@ -152,8 +152,8 @@ class Prechecks:
         A line has hundreds of sets that differ only in cpu, memory and run time. A search for each would mostly fail in
         the same way, so at most three of those that want the same devices search:
 
-        - the oldest one for which the possible victims are enough by counting;
-        - the oldest one for which they are enough only together with moves;
+        - the first in line for which the possible victims are enough by counting;
+        - the first in line for which they are enough only together with moves;
         - the smallest one. Counting overlooks that a PodDisruptionBudget may protect the victims of an older set, and
           the sets behind that one would then never search.
         """
