@@ -39,6 +39,8 @@ class WaitKind(StrEnum):
     DETACH = "Detach"
 
     FAILING_NODES = "FailingNodes"
+    UNTRIED_POOL = "UntriedPool"
+    PURCHASE_PAUSE = "PurchasePause"
     FOREIGN_TAINT = "ForeignTaint"
     JOBS_ON_BAD_NODE = "JobsOnBadNode"
     EMPTY_BAD_NODE = "EmptyBadNode"
@@ -223,6 +225,20 @@ WAITS: dict[WaitKind, WaitRule] = {
         "They are tried again, unless it has got a reservation, victims or a new node meanwhile.",
         300.0,
         "at most",
+    ),
+    WaitKind.UNTRIED_POOL: WaitRule(
+        _POD,
+        "several nodes on which its binds keep failing, in place of a node of a NodePool without such a failure",
+        "A node is planned in such a NodePool.",
+        600.0,
+        "at most, from the first failure in the last NodePool that it tried",
+    ),
+    WaitKind.PURCHASE_PAUSE: WaitRule(
+        _POD,
+        "several nodes on which its binds keep failing, in place of another node of their NodePools",
+        "A node is planned. The empty ones are removed once they have failed again.",
+        3_600.0,
+        "at most, from the first failure on the last of them",
     ),
     WaitKind.FOREIGN_TAINT: WaitRule(
         _POD,

@@ -180,7 +180,7 @@ class Surveyor:
         backoffs = self._planner.hosts.backoffs.of(self._cluster.inventory.table(template))
         for number, machine in enumerate(table.machines):
             bit = 1 << number
-            of_pool = []
+            of_pool = [self._asked.failures.refusal] if self._asked.failures.closes(template.name) else []
             if not (bit & within or is_counted):
                 of_pool.append(_refusal("LimitReached", "the limits of the NodePool leave no room for it"))
             backed_off = backoffs.among(bit, has_devices=self._asked.pod_class.has_devices)

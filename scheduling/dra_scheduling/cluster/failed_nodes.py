@@ -15,9 +15,10 @@ from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.crds.bind_faults import BindFault, bind_fault
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import DeviceID
-from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.failed_binds import PATIENCE_SECONDS, STRANDED_PATIENCE_SECONDS, FailedBind
 from dra_scheduling.state.node_failures import MAY_BE_REJECTED, MAY_FAIL_AGAIN, FailedNode, controller_name
+from dra_scheduling.state.node_sources import source_of
 
 
 def note_failed_request(cluster: Cluster, pod: Pod, request: BindRequest, time: float) -> None:
@@ -85,7 +86,7 @@ def _failed_bind(cluster: Cluster, pod: Pod, node: str, fault: BindFault, time: 
         first=time,
         last=time,
         patience=STRANDED_PATIENCE_SECONDS if is_stranded else PATIENCE_SECONDS,
-        is_of_pool=state is not None and NODE_POOL_LABEL in state.node.metadata.labels,
+        source=source_of(state),
         is_new=any(not nominee.spec.node_name for nominee in nominees),
     )
 

@@ -10,7 +10,7 @@ from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims
 from dra_scheduling.allocation.claims.validation import Called
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
-from dra_scheduling.basics.requirements import on_new_nodes
+from dra_scheduling.basics.requirements import Requirement, on_new_nodes
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.job_terms import waiting_terms
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
@@ -32,13 +32,34 @@ from dra_scheduling.model.claims import (
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.pod_requirements import Variant, preferred_models, preferred_terms, variants
+from dra_scheduling.provisioning.pod_requirements import Variant, away_from, preferred_models, preferred_terms, variants
 from dra_scheduling.state.node_failures import MAY_BE_REJECTED
+from dra_scheduling.state.node_sources import MachineSource
 from dra_scheduling.template_devices import PodClaims, Replanning
 
 _encoder = msgspec.json.Encoder(enc_hook=str)
 NOBODY_GOES = Replanning()
 Content = tuple[bytes, ...]
+
+
+class PastFailures(msgspec.Struct, frozen=True):
+    """The `sources` of the nodes that have failed a pod, oldest first, and why it gets no more from there now."""
+
+    sources: tuple[MachineSource, ...] = ()
+    doubt: str = ""
+
+    @property
+    def refusal(self) -> Refusal:
+        """The `doubt` as a refusal."""
+        reason = "NodeRejectsPods" if self.doubt == MAY_BE_REJECTED else "BindsKeepFailing"
+        return Refusal(reason=reason, message=self.doubt, wake=ClusterEvent.NODE)
+
+    def closes(self, pool: str) -> bool:
+        """Whether the pod gets no new node of that NodePool now."""
+        return bool(self.doubt) and any(source.pool == pool for source in self.sources)
+
+
+NO_FAILURES = PastFailures()
 
 
 class PendingPod:
@@ -50,9 +71,11 @@ class PendingPod:
         "_content",
         "_features",
         "_group",
+        "away",
         "checks",
         "confinement",
         "domains",
+        "failures",
         "has_storage",
         "plain_checks",
         "pod",
@@ -77,6 +100,9 @@ class PendingPod:
         preferences = tuple(preferred_terms(pod_class)) if pod_class.local is not None else ()
         models = preferred_models(pod, pod_class)
         self.variants: tuple[Variant, ...] = variants(pod, demands(pod_class.checks), (*preferences, *models))
+        self.failures = NO_FAILURES
+        self.away: tuple[Requirement, ...] = ()
+        """What keeps a new node from failing like an earlier one, the best first."""
         self.domains = tuple([one for check in pod_class.checks for one in check.domains])
         """The required terms of affinity and spread, which decide where a host may be."""
         self.preferred = tuple([one.preference for one in preferences])
@@ -87,7 +113,7 @@ class PendingPod:
         self.plain_checks = tuple(one for one in self.checks if one.rule.minds_plain_hosts)
         # Claims that somebody made by hand may be shared, and where the devices of one are binds its other pods.
         own = tuple(item.claim.key for item in resolved.claims if _is_shared(item.claim))
-        self._group = (pod_class, own, payer)
+        self._group: Hashable = (pod_class, own, payer)
         self.confinement: NodeSelectorTerm | None = None
         self.has_storage = pod.has_storage
         self._content: Content | None = None
@@ -128,6 +154,11 @@ class PendingPod:
     def known_keys(self) -> tuple[ObjectKey, ...]:
         """The claims of the pod, those included that it would get for extended resources where it was asked so far."""
         return tuple({claim.key: None for one in self._claims.values() for claim in one.claims})
+
+    def avoid(self, failures: PastFailures) -> None:
+        """Put the NodePools and types of these failures last. That outranks all that the pod only prefers."""
+        self.failures, self.away, self._group = failures, away_from(failures.sources), (self._group, failures)
+        self.variants = (*(one.within((step,)) for step in self.away for one in self.variants), *self.variants)
 
     def confined(self, term: NodeSelectorTerm) -> PendingPod:
         """Return the pod with one more term that its node must meet."""
@@ -196,18 +227,24 @@ def ask(cluster: Cluster, pod: Pod, replanning: Replanning = NOBODY_GOES) -> Pen
 
     A pod that has a node, or leaves one, is asked as it will be without. Claims that are planned anew have no devices.
     """
+    known = cluster.failures
     if pod.spec.node_name or pod.metadata.uid in replanning.deleting:
-        return _asked(cluster, as_unplaced(pod), _anew(cluster, pod, replanning))
-    if doubt := cluster.failures.against_new_node(pod):
-        reason = "NodeRejectsPods" if doubt == MAY_BE_REJECTED else "BindsKeepFailing"
-        return Refusal(reason=reason, message=doubt, wake=ClusterEvent.NODE)
+        failures = PastFailures(known.failed_sources(pod)) if known.has_any else NO_FAILURES
+        return _asked(cluster, as_unplaced(pod), _anew(cluster, pod, replanning), failures)
+    failures = PastFailures(known.failed_sources(pod), known.against_new_node(pod)) if known.has_any else NO_FAILURES
+    if failures.doubt:
+        has_untried = any(not failures.closes(template.name) for template in cluster.inventory.templates())
+        if not (has_untried and known.may_change_pool(pod)):
+            return failures.refusal
     resolved = usable_claims(cluster, pod)
     if not isinstance(resolved, Refusal) and any(replanning.concerns(item.claim) for item in resolved.claims):
         resolved = _anew(cluster, pod, replanning)
-    return _asked(cluster, pod, resolved)
+    return _asked(cluster, pod, resolved, failures)
 
 
-def _asked(cluster: Cluster, pod: Pod, resolved: ResolvedClaims | Refusal) -> PendingPod | Refusal:
+def _asked(
+    cluster: Cluster, pod: Pod, resolved: ResolvedClaims | Refusal, failures: PastFailures
+) -> PendingPod | Refusal:
     if isinstance(resolved, Refusal):
         return resolved
     pod_class = class_of(cluster, pod, resolved)
@@ -215,7 +252,10 @@ def _asked(cluster: Cluster, pod: Pod, resolved: ResolvedClaims | Refusal) -> Pe
         return pod_class
     job = cluster.jobs.job_of(pod) if cluster.queues else None
     payer = job and waiting_terms(cluster, job, pod).quota
-    return PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features, payer)
+    asked = PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features, payer)
+    if failures.sources:
+        asked.avoid(failures)
+    return asked
 
 
 def _anew(cluster: Cluster, pod: Pod, replanning: Replanning) -> ResolvedClaims | Refusal:

@@ -4,7 +4,7 @@ A preference is a requirement until nothing can be found for it. Preferences are
 weights of those that are held is as large as it can be, which is how kube-scheduler scores nodes.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import combinations, product
 from typing import NamedTuple
 
@@ -16,8 +16,10 @@ from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains, AntiA
 from dra_scheduling.fit.plugins.pod_topology_spread import SpreadDomains
 from dra_scheduling.fit.plugins.queue_limits import choice_of
 from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.node_selectors import NodeSelectorTerm, PreferredSchedulingTerm
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
+from dra_scheduling.state.node_sources import MachineSource
 from dra_scheduling.topology.domain_counts import SelectedPods
 from dra_scheduling.topology.domains import Domains
 from dra_scheduling.topology.pod_terms import terms_of
@@ -26,6 +28,8 @@ MAX_VARIANTS = 32
 """So many are tried at most, unless more terms than that are required."""
 WEIGHED = 4
 """Of so many of the heaviest preferences all combinations are tried; lighter ones are given up one by one before."""
+MOST_FORGIVEN = 3
+"""So many of the NodePools and types that have failed a pod are admitted again one by one, and then all at once."""
 
 Terms = tuple[NodeSelectorTerm, ...]
 Held = tuple[NodeSelectorTerm | Domains, ...]
@@ -102,6 +106,18 @@ def _variant(held: Held) -> Variant:
             return Variant(requirements=None, terms=terms, preferred=preferred)
         found += demanded
     return Variant(requirements=merged(found), terms=terms, preferred=preferred)
+
+
+def away_from(failed: Sequence[MachineSource]) -> tuple[Requirement, ...]:
+    """Return requirements to try in turn: another NodePool, another type, then those whose failure is oldest."""
+    pools = tuple(dict.fromkeys(one.pool for one in reversed(failed)))
+    types = tuple(dict.fromkeys(one.instance_type for one in reversed(failed) if one.instance_type))
+    return tuple(
+        Requirement(key=key, values=frozenset(names[: len(names) - forgiven]), excludes=True, may_be_absent=True)
+        for forgiven in range(MOST_FORGIVEN + 1)
+        for key, names in ((NODE_POOL_LABEL, pools), (INSTANCE_TYPE_LABEL, types))
+        if forgiven < len(names)
+    )
 
 
 def preferred_models(pod: Pod, pod_class: PodClass) -> list[PreferredSchedulingTerm]:

@@ -2,14 +2,15 @@
 
 Failed nodes are tried last, so a job that fails on a node again has no other. If that has gone on for a minute, all its
 failed nodes are closed to it for a while. It is then refused like any job, and may get a reservation or a new node.
-The other pods of its controller only try these nodes last: the cause may be the one pod.
+The other pods of its controller only try these nodes last: the cause may be the one pod. For a new node, all of them
+try the NodePools and instance types of these nodes last.
 
 A failure counts while its pod waits, and for `REMEMBERED_SECONDS` after it. A restart keeps only each pod's last one,
 which is in its BindRequest.
 """
 
 from bisect import bisect_left, bisect_right, insort
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator
 from itertools import chain, takewhile
 from operator import attrgetter, itemgetter
 
@@ -21,6 +22,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bind_faults import BindFault
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.state.cluster_clock import ClockReader, ClusterClock
+from dra_scheduling.state.node_sources import MOST_POOLS_IN_A_ROW, MachineSource
 from dra_scheduling.waits import WaitKind
 
 REMEMBERED_SECONDS = 2_160.0
@@ -32,9 +34,8 @@ STRANDED_PATIENCE_SECONDS = 10.0
 """The same for a gang whose other members are bound. They are evicted as stale unless it finds room soon."""
 SHORTEST_CLOSURE, LONGEST_CLOSURE = 30.0, WaitKind.FAILING_NODES.seconds
 """Nodes are closed for as long as the failures have lasted. That takes the place of the pod's back-off."""
-FIRST_PURCHASE_PAUSE, LONGEST_PURCHASE_PAUSE = 600.0, 3_600.0
+FIRST_PURCHASE_PAUSE, LONGEST_PURCHASE_PAUSE = WaitKind.UNTRIED_POOL.seconds, WaitKind.PURCHASE_PAUSE.seconds
 """A job that fails on several nodes may be the cause itself. The pause doubles with each NodePool's node among them."""
-_AGE = attrgetter("last", "uid")
 
 
 class FailedBind(Value, frozen=True, kw_only=True):
@@ -55,8 +56,7 @@ class FailedBind(Value, frozen=True, kw_only=True):
     devices: tuple[DeviceID, ...] = ()
     """Those with binding conditions, if they have failed."""
     is_dry_run: bool = False
-    is_of_pool: bool = False
-    """Whether the node is a NodePool's."""
+    source: MachineSource | None = None
     is_new: bool = False
     """Whether the node was launched for a pod that still waited."""
     is_over: bool = False
@@ -65,6 +65,8 @@ class FailedBind(Value, frozen=True, kw_only=True):
     """Whether the node is gone. The next one of its name has a fresh start, but the job's pause remains."""
     closed_until: float = 0.0
     buys_from: float = 0.0
+    changes_pool_from: float = 0.0
+    """The pause ends so early for a NodePool in which nothing has failed."""
 
     @property
     def has_lasted(self) -> bool:
@@ -74,6 +76,33 @@ class FailedBind(Value, frozen=True, kw_only=True):
     def is_repeated_by(self, later: FailedBind) -> bool:
         """Whether the same has failed again. A driver that attaches devices fails each once, to have it replaced."""
         return self.node == later.node and not self.is_gone and set(self.devices) <= set(later.devices)
+
+
+class _Index[Place: Hashable]:
+    """The failures by job or controller and by place, each list in the order of a `time`. Some have no place."""
+
+    def __init__(self, place_of: Callable[[FailedBind], Place | None], time: str) -> None:
+        self._place_of, self._order = place_of, attrgetter(time, "uid")
+        self.by_name: dict[str, dict[Place, list[FailedBind]]] = {}
+
+    def change(self, removed: Iterable[FailedBind], added: Iterable[FailedBind]) -> None:
+        """Take some failures out, and others in."""
+        for name, place, one in self._entries(removed):
+            (some := self.by_name[name][place]).remove(one)
+            if not some:
+                remove_member(self.by_name, name, place)
+        for name, place, one in self._entries(added):
+            insort(self.by_name.setdefault(name, {}).setdefault(place, []), one, key=self._order)
+
+    def latest(self, name: str, counts: Callable[[FailedBind], bool]) -> list[FailedBind]:
+        """Return for each place the last failure that `counts`."""
+        by_place = self.by_name.get(name, {}).values()
+        return list(filter(None, (next(filter(counts, reversed(some)), None) for some in by_place)))
+
+    def _entries(self, failures: Iterable[FailedBind]) -> Iterator[tuple[str, Place, FailedBind]]:
+        for one in failures:
+            if (place := self._place_of(one)) is not None:
+                yield from ((name, place, one) for name in (one.job, one.controller) if name)
 
 
 class FailedBinds(ClockReader):
@@ -86,8 +115,8 @@ class FailedBinds(ClockReader):
         super().__init__(clock)
         self._is_waiting = is_waiting
         self._by_job: dict[str, list[FailedBind]] = {}
-        self._on_nodes: dict[str, dict[str, list[FailedBind]]] = {}
-        """By job or controller and by node, oldest first."""
+        self._on_nodes = _Index(_present_node, "last")
+        self._of_sources = _Index(_doubted_source, "first")
         self._ends: list[tuple[float, str]] = []
         """When a closure or a pause ends, with its job; in order."""
 
@@ -112,7 +141,10 @@ class FailedBinds(ClockReader):
             lasted = failed.last - min(one.first for one in kept)
             until = failed.last + min(max(lasted, SHORTEST_CLOSURE), LONGEST_CLOSURE)
             buys_from = _end_of_pause(kept)
-            kept = [replace(one, closed_until=until, buys_from=buys_from) for one in kept]
+            changes_from = min(buys_from, _end_of_short_pause(kept))
+            kept = [
+                replace(one, closed_until=until, buys_from=buys_from, changes_pool_from=changes_from) for one in kept
+            ]
         self._set(failed.job, kept)
 
     def succeeded(self, job: str, uid: str, node: str) -> list[FailedBind]:
@@ -144,7 +176,7 @@ class FailedBinds(ClockReader):
     def keep_only(self, failures: Iterable[FailedBind]) -> None:
         """Know these failures and no others."""
         kept = grouped_by(failures, attrgetter("job"))
-        self._by_job, self._on_nodes, self._ends = {}, {}, []
+        self._by_job, self._on_nodes.by_name, self._of_sources.by_name, self._ends = {}, {}, {}, []
         for job, some in kept.items():
             self._set(job, some)
 
@@ -154,8 +186,12 @@ class FailedBinds(ClockReader):
 
     def latest(self, job_or_controller: str) -> list[FailedBind]:
         """Return its last failure on each node that still exists."""
-        by_node = self._on_nodes.get(job_or_controller, {}).values()
-        return list(filter(None, (next(filter(self._counts, reversed(some)), None) for some in by_node)))
+        return self._on_nodes.latest(job_or_controller, self._counts)
+
+    def sources(self, job_or_controller: str) -> list[tuple[float, MachineSource]]:
+        """Return where its failed nodes came from, each with the time at which the last of these began to fail."""
+        latest = self._of_sources.latest(job_or_controller, self._counts)
+        return [(one.first, one.source) for one in latest if one.source]
 
     def is_closed(self, failed: FailedBind) -> bool:
         """Whether its node is closed to its job."""
@@ -165,6 +201,10 @@ class FailedBinds(ClockReader):
         """Whether the job pauses before the next new node. If its failed nodes are open, they are only full."""
         paused = (one for one in self._by_job.get(job, ()) if one.buys_from > self.now and self._counts(one))
         return any(one.is_gone or self.is_closed(one) for one in paused)
+
+    def may_change_pool(self, job: str) -> bool:
+        """Whether the job's pause is over for the NodePools in which nothing has failed."""
+        return all(one.changes_pool_from <= self.now for one in self.of_job(job))
 
     def next_end(self) -> float | None:
         """Return when the next node opens, or the next pause ends."""
@@ -184,25 +224,26 @@ class FailedBinds(ClockReader):
     def _set(self, job: str, failures: list[FailedBind]) -> None:
         before = exchange(self._by_job, job, failures or None) or []
         old, new = set(before), set(failures)
-        for name, one in _by_names(old - new):
-            (some := self._on_nodes[name][one.node]).remove(one)
-            if not some:
-                remove_member(self._on_nodes, name, one.node)
-        for name, one in _by_names(one for one in failures if one not in old):
-            insort(self._on_nodes.setdefault(name, {}).setdefault(one.node, []), one, key=_AGE)
+        removed, added = old - new, [one for one in failures if one not in old]
+        self._on_nodes.change(removed, added)
+        self._of_sources.change(removed, added)
         for end in _ends_of(before):
             del self._ends[bisect_left(self._ends, (end, job))]
         for end in _ends_of(failures):
             insort(self._ends, (end, job))
 
 
-def _by_names(failures: Iterable[FailedBind]) -> Iterator[tuple[str, FailedBind]]:
-    """Yield those whose node still exists, with their job and again with their controller."""
-    return ((name, one) for one in failures if not one.is_gone for name in (one.job, one.controller) if name)
+def _present_node(failed: FailedBind) -> str | None:
+    return None if failed.is_gone else failed.node
+
+
+def _doubted_source(failed: FailedBind) -> MachineSource | None:
+    """A short trouble on an old node is no reason to pass over a NodePool's weight."""
+    return failed.source if failed.is_new or failed.closed_until else None
 
 
 def _ends_of(failures: Iterable[FailedBind]) -> set[float]:
-    return {end for one in failures for end in (one.closed_until, one.buys_from) if end}
+    return {end for one in failures for end in (one.closed_until, one.buys_from, one.changes_pool_from) if end}
 
 
 def _end_of_pause(failures: list[FailedBind]) -> float:
@@ -211,6 +252,19 @@ def _end_of_pause(failures: list[FailedBind]) -> float:
     nodes = {(one.node, one.first if one.is_gone else None): one for one in reversed(failures)}.values()
     if len(nodes) == 1:
         return 0.0
-    of_pools = [one.first for one in nodes if one.is_of_pool]
+    of_pools = [one.first for one in nodes if one.source]
     start = max(of_pools, default=min(one.first for one in nodes))
     return start + doubling_pause(max(len(of_pools), 1), FIRST_PURCHASE_PAUSE, LONGEST_PURCHASE_PAUSE)
+
+
+def _end_of_short_pause(failures: list[FailedBind]) -> float:
+    """Return from when on a job with these failures may get a node of a NodePool that is not among them.
+
+    Only a job whose new machine has failed goes on at once. Otherwise a webhook that is down for two minutes would buy
+    a node for every pod that has room.
+    """
+    by_age = sorted(failures, key=attrgetter("first"))
+    began = {one.source.pool: one.first for one in reversed(by_age) if one.source}
+    if len(began) < MOST_POOLS_IN_A_ROW and any(one.is_new for one in failures):
+        return 0.0
+    return max(began.values(), default=by_age[0].first) + FIRST_PURCHASE_PAUSE

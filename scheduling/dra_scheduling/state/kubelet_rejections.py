@@ -8,10 +8,12 @@ A rejection outlasts its pod, which a StatefulSet deletes at once, but then not 
 
 Pods without a controller count together in their namespace. DaemonSets avoid no node. A pod evicts nobody and gets no
 new node while its controller's pods keep being rejected on two nodes. One node is enough for that, unless the reason is
-a lacking resource, a failed device plugin, node pressure or a shutdown.
+a lacking resource, a failed device plugin, node pressure or a shutdown. If these nodes are of NodePools, it may still
+get a node of another one.
 """
 
 from collections.abc import Iterable, Iterator
+from itertools import chain
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -23,6 +25,7 @@ from dra_scheduling.model.crds.bind_faults import BindFault
 from dra_scheduling.model.metadata.later_controller import controller_in
 from dra_scheduling.model.pods import ADMISSION_ERROR, OUT_OF, Pod
 from dra_scheduling.state.cluster_clock import ClockReader, ClusterClock
+from dra_scheduling.state.node_sources import MachineSource
 from dra_scheduling.state.node_state import charge_of
 
 MOST_REJECTIONS = 3
@@ -53,6 +56,11 @@ class KubeletRejection(Value, frozen=True):
     concerned: tuple[Concerned, ...]
     kept_until: float = 0.0
     """The node is avoided at least until then, if it is avoided at all."""
+    source: MachineSource | None = None
+    is_new: bool = False
+    """Whether the node was launched for the pod."""
+    is_gone: bool = False
+    """Whether the node is gone, so that only its `source` still matters."""
 
 
 class Avoidance(NamedTuple):
@@ -73,14 +81,17 @@ class KubeletRejections(ClockReader):
         self._nodes_of: dict[Concerned, set[str]] = {}
         self._latest: dict[str, dict[Concerned, float]] = {}
         self._outdated: set[str] = set()
+        self._in_pools: dict[Concerned, dict[str, KubeletRejection]] = {}
+        """Those with a `source`, by controller and UID."""
 
     def __bool__(self) -> bool:
-        return bool(self._by_node)
+        return bool(self._by_node or self._in_pools)
 
     def __iter__(self) -> Iterator[KubeletRejection]:
-        return (one for some in self._by_node.values() for one in some.values())
+        gone = (one for some in self._in_pools.values() for one in some.values() if one.is_gone)
+        return chain((one for some in self._by_node.values() for one in some.values()), gone)
 
-    def add(self, pod: Pod) -> KubeletRejection:
+    def add(self, pod: Pod, source: MachineSource | None, *, is_new: bool) -> KubeletRejection:
         """Take note of a rejected pod, and return its entry. kubelet gives it a start time, but by the node's clock."""
         meta, status = pod.metadata, pod.status
         time = min(max(seconds_of(status.start_time), seconds_of(meta.creation_timestamp)), self.now)
@@ -89,7 +100,8 @@ class KubeletRejections(ClockReader):
         else:
             resources = (status.reason.removeprefix(OUT_OF),) if status.reason.startswith(OUT_OF) else ()
         concerned = _concerned(pod, resources)
-        self._put(KubeletRejection(time, meta.uid, pod.spec.node_name, status.reason, meta.namespace, concerned))
+        rejection = KubeletRejection(time, meta.uid, pod.spec.node_name, status.reason, meta.namespace, concerned)
+        self._put(replace(rejection, source=source, is_new=is_new))
         return self._by_node[pod.spec.node_name][meta.uid]
 
     def keep_only(self, rejections: Iterable[KubeletRejection]) -> None:
@@ -97,6 +109,7 @@ class KubeletRejections(ClockReader):
         kept = list(rejections)
         self._outdated.update(self._by_node)
         self._by_node.clear()
+        self._in_pools.clear()
         for one in kept:
             self._put(one)
 
@@ -110,8 +123,24 @@ class KubeletRejections(ClockReader):
 
     def forget_node(self, name: str) -> None:
         """Give the next node of that name a fresh start."""
-        if self._by_node.pop(name, None):
+        for one in self._by_node.pop(name, {}).values():
             self._outdated.add(name)
+            self._put(replace(one, is_gone=True))
+
+    def sources(self, pod: Pod) -> list[tuple[float, MachineSource]]:
+        """Return when and where the controller's pods were rejected lately, by a new node or again and again."""
+        return [
+            (max(one.time for one in some), source)
+            for some in self._on_pool_nodes(pod)
+            if (source := some[0].source) and (len(some) >= MOST_REJECTIONS or any(one.is_new for one in some))
+        ]
+
+    def launched_in_vain(self, pod: Pod) -> Iterator[str]:
+        """Yield the nodes that were launched for the controller's pods, and kept rejecting them before this one."""
+        for some in self._on_pool_nodes(pod):
+            is_earlier = all(one.time // 1 <= seconds_of(pod.bound_at) and not one.is_gone for one in some)
+            if is_earlier and len(some) >= MOST_REJECTIONS and any(one.is_new for one in some):
+                yield some[0].node
 
     def latest(self, pod: Pod) -> dict[str, float]:
         """Return by node when it has last rejected a pod of the same controller, if that was lately."""
@@ -147,9 +176,20 @@ class KubeletRejections(ClockReader):
         ends = (one.until for some in self._avoided.values() for one in some.values())
         return min((end for end in ends if end > self.now), default=None)
 
+    def _on_pool_nodes(self, pod: Pod) -> Iterable[list[KubeletRejection]]:
+        """Return the recent rejections of the controller's pods for each node of a NodePool."""
+        if not self._in_pools or not controller_in(pod.metadata):
+            return ()
+        (own,) = _concerned(pod, ())
+        recent = (one for one in self._in_pools.get(own, {}).values() if one.time + WINDOW_SECONDS > self.now)
+        return grouped(((one.node, one.is_gone), one) for one in recent).values()
+
     def _put(self, rejection: KubeletRejection) -> None:
-        self._by_node.setdefault(rejection.node, {}).setdefault(rejection.uid, rejection)
-        self._outdated.add(rejection.node)
+        if not rejection.is_gone:
+            rejection = self._by_node.setdefault(rejection.node, {}).setdefault(rejection.uid, rejection)
+            self._outdated.add(rejection.node)
+        if rejection.source:
+            self._in_pools.setdefault(rejection.concerned[0], {})[rejection.uid] = rejection
 
     def _update(self) -> None:
         while self._outdated:

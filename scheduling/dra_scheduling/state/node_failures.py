@@ -1,18 +1,19 @@
 """What follows when a pod has failed on a node: its bind has failed, or kubelet has rejected it or does not start it.
 
 Such a failure leaves no trace that a rule could read, and ties between nodes are broken by name. Without this, the pod
-or its replacement would return to the same node for ever. There are four answers, whatever has failed:
+or its replacement would return to the same node for ever. There are five answers, whatever has failed:
 
 1. After one failure the node is tried last.
 2. After repeated ones it is refused for a while, so that the job looks for room elsewhere.
 3. While the job itself may be the cause, it gets no new node, and evicts nobody (`cluster/failed_nodes`).
 4. Until a pod has started there again, no other node is removed on the strength of its room.
+5. Its NodePool, and then its instance type, come last for a new node. A NodePool without a failure is spared 3.
 
 `kubelet_rejections` and `failed_binds` count the failures, and say whom they concern. For `unstarted_pods`
 the cause is often the pod's own, so the node is refused only to a controller whose pod was moved from there.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -26,6 +27,7 @@ from dra_scheduling.model.pods import ADMISSION_ERROR, Pod
 from dra_scheduling.state.cluster_clock import ClusterClock
 from dra_scheduling.state.failed_binds import MOST_REMEMBERED, FailedBind, FailedBinds
 from dra_scheduling.state.kubelet_rejections import Avoidance, KubeletRejections
+from dra_scheduling.state.node_sources import MOST_POOLS_IN_A_ROW, MachineSource
 from dra_scheduling.state.node_state import charge_of
 from dra_scheduling.state.unstarted_pods import NOT_STARTED, UnstartedPod, UnstartedPods
 
@@ -54,6 +56,15 @@ class NodeDoubt(Value, frozen=True):
     of_devices: bool = False
     proven: FailedBind | None = None
     """A bind that kept failing there, of a pod that another node then took."""
+    has_rejected_own_pods: bool = False
+    """Whether its kubelet kept rejecting the pods that it was launched for, one of which another node then started."""
+
+
+class UselessNode(NamedTuple):
+    """`why` a node is given up. `is_new` tells whether it was launched for the pods that have failed there."""
+
+    why: str
+    is_new: bool
 
 
 class NodeFailures:
@@ -71,9 +82,9 @@ class NodeFailures:
         self.doubts: dict[str, NodeDoubt] = {}
         """By node. They outlast the failures, and do not count for `has_any`."""
 
-    def add_rejection(self, pod: Pod) -> None:
+    def add_rejection(self, pod: Pod, source: MachineSource | None, *, is_new: bool) -> None:
         """Take note that kubelet has rejected the pod."""
-        rejection = self.rejections.add(pod)
+        rejection = self.rejections.add(pod, source, is_new=is_new)
         self._doubt(rejection.node, rejection.time, of_devices=rejection.reason == ADMISSION_ERROR)
         self.has_any = True
 
@@ -99,6 +110,9 @@ class NodeFailures:
             for failed in self.binds.succeeded(self.job_of(pod), pod.metadata.uid, pod.spec.node_name):
                 if failed.node in self.doubts:
                     self.doubts[failed.node] = replace(self.doubts[failed.node], proven=failed)
+        for node in self.rejections.launched_in_vain(pod) if pod.status.phase == "Running" else ():
+            if node in self.doubts:
+                self.doubts[node] = replace(self.doubts[node], has_rejected_own_pods=True)
         if (doubt := self.doubts.get(pod.spec.node_name)) is not None and _disproves(pod, doubt):
             del self.doubts[doubt.node]
 
@@ -118,14 +132,19 @@ class NodeFailures:
 
     def failed_nodes(self, pod: Pod) -> list[FailedNode]:
         """Return the nodes on which the pod or others like it have failed, oldest failure first."""
-        # After a restart, a member's failure may be seen before its gang.
-        names = dict.fromkeys((self.job_of(pod), _lone_job(pod), controller_name(pod)))
-        binds = (one for name in names for one in self.binds.latest(name))
+        binds = (one for name in self._names_of(pod) for one in self.binds.latest(name))
         found = [FailedNode(one.last, one.node, one.fault, one.devices) for one in binds]
         found += [FailedNode(time, node) for node, time in self.rejections.latest(pod).items()]
         found += [FailedNode(time, node) for node, time in self.unstarted.tried_last_in(pod.metadata.namespace).items()]
         by_node = {one.node: one for one in sorted(found, key=lambda one: one.time)}
         return sorted(by_node.values(), key=lambda one: (one.time, one.node))[-MOST_REMEMBERED:]
+
+    def failed_sources(self, pod: Pod) -> tuple[MachineSource, ...]:
+        """Return the NodePools and types whose nodes have failed the pod or others like it, oldest failure first."""
+        if not self.has_any:
+            return ()
+        found = [one for name in self._names_of(pod) for one in self.binds.sources(name)] + self.rejections.sources(pod)
+        return tuple(source for _, source in sorted(found))
 
     def closed_binds(self, pod: Pod) -> list[FailedBind]:
         """Return the last failed bind on each node that they have closed to the pod. A DaemonSet's has no other."""
@@ -149,15 +168,30 @@ class NodeFailures:
             return MAY_BE_REJECTED
         return MAY_FAIL_AGAIN if self.binds.gets_no_node(self.job_of(pod)) else ""
 
-    def given_up(self) -> dict[str, FailedBind]:
-        """Return by node a bind that keeps failing there, if its pod has got another node or may get a new one."""
+    def may_change_pool(self, pod: Pod) -> bool:
+        """Whether `against_new_node` holds only for the NodePools of `failed_sources`."""
+        pools = {source.pool for source in self.failed_sources(pod)}
+        if not pools or (len(pools) >= MOST_POOLS_IN_A_ROW and self.rejections.is_suspect(pod)):
+            return False
+        return self.binds.may_change_pool(self.job_of(pod))
+
+    def given_up(self) -> dict[str, UselessNode]:
+        """Return the nodes that keep failing a pod which has got another node or, after binds, may get a new one."""
         proven = {node: doubt.proven for node, doubt in self.doubts.items() if doubt.proven}
         closed = [one for one in self.binds if self.binds.is_closed(one) and self._is_waiting(one.pod, one.uid)]
-        return proven | {one.node: one for one in closed if one.buys_from <= self.binds.now}
+        failed = proven | {one.node: one for one in closed if one.buys_from <= self.binds.now}
+        rejecting = (node for node, doubt in self.doubts.items() if doubt.has_rejected_own_pods)
+        return dict.fromkeys(rejecting, UselessNode("its kubelet keeps rejecting pods", is_new=True)) | {
+            node: UselessNode(f"binds to it keep failing ({one.fault})", one.is_new) for node, one in failed.items()
+        }
 
     def next_end(self) -> float | None:
         """Return when the next node opens to some pods, or a pod may get a new one."""
         return min(filter(None, (self.rejections.next_end(), self.binds.next_end())), default=None)
+
+    def _names_of(self, pod: Pod) -> Iterable[str]:
+        # After a restart, a member's failure may be seen before its gang.
+        return dict.fromkeys((self.job_of(pod), _lone_job(pod), controller_name(pod)))
 
     def _doubt(self, node: str, time: float, *, of_devices: bool) -> None:
         before = self.doubts.get(node, NodeDoubt(node, time))

@@ -8,11 +8,12 @@ from dra_scheduling.model.crds.bind_faults import BindFault
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.state.cluster_clock import ClusterClock
 from dra_scheduling.state.failed_binds import FailedBind, FailedBinds
+from dra_scheduling.state.node_sources import MachineSource
 
 
 def failure(pod: int, job: str, node: str, time: float) -> FailedBind:
     whose = {"pod": ObjectKey("default", f"p{pod}"), "uid": f"uid-{pod}", "job": job, "controller": "owner"}
-    return FailedBind(**whose, node=node, fault=BindFault.BINDING, first=time, last=time)
+    return FailedBind(**whose, node=node, fault=BindFault.BINDING, first=time, last=time, source=MachineSource(node))
 
 
 def test_the_answers_after_any_changes_are_those_of_a_recount():
@@ -37,8 +38,10 @@ def test_the_answers_after_any_changes_are_those_of_a_recount():
         for name in (job, "owner"):
             last = {one.node: one for one in known if name in {one.job, one.controller} and not one.is_gone}
             assert set(binds.latest(name)) == set(last.values())
-        ends = (end for one in known for end in (one.closed_until, one.buys_from) if end > clock.now)
-        assert binds.next_end() == min(ends, default=None)
+            closed = {one.source for one in known if name in {one.job, one.controller} and one.closed_until}
+            assert {source for _, source in binds.sources(name)} == closed
+        ends = (end for one in known for end in (one.closed_until, one.buys_from, one.changes_pool_from))
+        assert binds.next_end() == min((end for end in ends if end > clock.now), default=None)
         opening = {one for one in known if binds.is_closed(one) and one.closed_until <= clock.now + 60}
         assert set(binds.opening_by(clock.now + 60)) == opening
 

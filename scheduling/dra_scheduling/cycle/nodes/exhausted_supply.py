@@ -1,8 +1,8 @@
 """Proves, for a fraction of the cost of a plan, that no NodePool and no NodeClaim in flight has a node for a pod.
 
 The hosts of a plan are asked about the pod alone, and without what comes and goes while the supply stays the same: its
-queue's limits, reservations, volumes, affinity and spread. All that only rules out more hosts. So a plan would refuse
-the pod too, and would do so until the `revision` changes.
+queue's limits, reservations, volumes, affinity, spread and its failures on nodes. All that only rules out more hosts.
+So a plan would refuse the pod too, and would do so until the `revision` changes.
 
 The revision misses rare inputs, such as a hand-made claim of a DaemonSet. So all proofs also end some time after any
 change in the cluster. In a cluster at rest they last.

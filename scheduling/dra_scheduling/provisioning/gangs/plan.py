@@ -30,6 +30,7 @@ from dra_scheduling.provisioning.hosts.labels import pinned, present_name
 from dra_scheduling.provisioning.hosts.new_hosts import LIMIT_REACHED
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.pending_pod import PendingPod
+from dra_scheduling.provisioning.planned_node import PlannedNode
 from dra_scheduling.provisioning.result import Nomination
 from dra_scheduling.provisioning.topology.plan_topology import PoolDomains
 from dra_scheduling.provisioning.topology.rounds import Verdict, Verdicts
@@ -239,15 +240,20 @@ class GangPlan:
 
     def _cheapest(self, group: MemberGroup, choices: Sequence[Confinement]) -> Confinement | None:
         start, known = len(self._journal), len(self._hosts.all)
-        costs: dict[Confinement, tuple[float, int]] = {}
+        costs: dict[Confinement, tuple[int, float, int]] = {}
         for choice in choices:
             if self._fill(group, choice):
                 added = self._hosts.all[known:]
-                costs[choice] = sum(host.labels.price for host in added), len(added)
+                costs[choice] = sum(map(self._risk, added)), sum(host.labels.price for host in added), len(added)
             self._journal.rollback(start)
-            if self._tries_left <= 0 or len(costs) == MOST_COMPARED or costs.get(choice) == (0, 0):
+            if self._tries_left <= 0 or len(costs) == MOST_COMPARED or costs.get(choice) == (0, 0, 0):
                 break
         return min(costs, key=costs.__getitem__, default=None)
+
+    def _risk(self, host: PlannedNode) -> int:
+        """Return how many ways around the gang's earlier failures were given up for a new host."""
+        away = self._pods[0].away
+        return next((rank for rank, step in enumerate(away) if host.requirements.is_within((step,))), len(away))
 
     def _fill(self, group: MemberGroup, where: Confinement) -> bool:
         children: Sequence[MemberGroup] = group.children

@@ -144,6 +144,8 @@ class NewHosts:
     def _new_host(self, template: PoolTemplate, asked: PendingPod, variant: Variant) -> PlannedNode | Refusal:
         if not may_plan_in(self._cluster, template, asked.pod):
             return FOR_KARPENTER
+        if asked.failures.closes(template.name):
+            return asked.failures.refusal
         table, used_up, places = self.left(template, (asked.pod,))
         spec = HostSpec(
             name=self._free_name(template, asked.pod),
