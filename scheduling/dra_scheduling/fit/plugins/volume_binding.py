@@ -70,8 +70,9 @@ class VolumeBindingRule(Rule[VolumeDemand]):
         bound, delayed = demand.claims
         if any(claim.plugin for claim in bound):
             return None
-        places = (*bound, *demand.offers, *(claim.reserved for claim in delayed if claim.reserved))
-        return wide_labels([*(one.access for one in places), *(claim.provisionable for claim in delayed)])
+        places = [*(claim.access for claim in bound), *(offer.access for offer in demand.offers)]
+        places += (claim.reserved.access for claim in delayed if claim.reserved)
+        return wide_labels([*places, *(claim.provisionable for claim in delayed)])
 
     def only_nodes(self, prepared: VolumeDemand) -> OnlyNodes | None:
         """Return the nodes of a local volume, or the node for which a volume is being provisioned."""
