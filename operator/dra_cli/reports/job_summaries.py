@@ -4,9 +4,11 @@ from bisect import bisect_left, insort
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
+from operator import attrgetter
 from typing import NamedTuple
 
 from dra_cli.reports.gang_states import job_state
+from dra_cli.reports.job_list.stalled_pods import outage_text
 from dra_cli.reports.selected_devices import Selectors, claim_selectors, extended_selectors, selected_devices
 from dra_cli.reports.wait_causes import BEING_BOUND, PendingCause, asked_devices, cause_of
 from dra_cli.sources.known_uids import with_known_names
@@ -35,7 +37,8 @@ from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
 
 WAITING, RUNNING, FINISHED, WITHOUT_PODS = PHASES = ("waiting", "running", "finished", "empty")
 MOST_INSERTED = 500
-FAULTY_DEVICE = "Faulty device"
+FAULTY_DEVICE, NODE_DOWN = "Faulty device", "Node is down"
+_RANK = attrgetter("rank")
 TOO_LARGE = PendingCause("TooLarge", "Too large for the nodes", "bad")
 
 
@@ -87,7 +90,7 @@ class JobSummaries:
         self.by_key: dict[JobKey, JobSummary] = {}
         self.waiting: dict[JobKey, JobSummary] = {}
         self.troubles: dict[JobKey, tuple[JobTrouble, ...]] = {}
-        """Of the jobs that need repair or have a faulty device."""
+        """Of the jobs that need repair, have a faulty device, or are on a node that is down."""
         self.of_pod: dict[ObjectKey, JobKey] = {}
         self._pods: dict[JobKey, set[ObjectKey]] = {}
         self._order: list[JobKey] = []
@@ -97,9 +100,10 @@ class JobSummaries:
         self._uncounted_namespaces: set[str] = set()
         """Their waiting jobs are uncounted, too. To look for these at each change would cost with the line's length."""
         self._loose_claims: set[ObjectKey] = set()
+        self._outages = {name: text for name, one in self._cluster.nodes.items() if (text := outage_text(one.node))}
         self._counted_in: ChargeBook | None = None
         self._stale_pods, self._stale_jobs = set(self._cluster.placements.pods), set(self._cluster.jobs.groups)
-        snapshot.watchers += (self._note, self._note_devices)
+        snapshot.watchers += (self._note, self._note_devices, self._note_outage)
         self._cluster.placements.pod_watchers.append(self._stale_pods.add)
         self._cluster.faults.watchers.append(self._stale_pods.add)
         self._cluster.jobs.watchers.append(lambda pods: self._stale_pods.update(pod.key for pod in pods))
@@ -186,6 +190,9 @@ class JobSummaries:
         found = [*_shortfalls(cluster, job)] if (job := cluster.jobs.get(key)) and job.is_gang else []
         if fault := fault_condition(cluster, filter(None, map(cluster.pod, faulty))) or self._written_fault(key):
             found.append(JobTrouble(FAULTY_DEVICE, fault.message))
+        pods = (pod for pod in self.pods_of(key) if not pod.is_finished) if self._outages else ()
+        if stalled := min((pod for pod in pods if pod.spec.node_name in self._outages), key=_RANK, default=None):
+            found.append(JobTrouble(NODE_DOWN, f"pod {stalled.key.name}: {self._outages[stalled.spec.node_name]}"))
         return tuple(found)
 
     def _written_fault(self, key: JobKey) -> Condition | None:
@@ -211,6 +218,12 @@ class JobSummaries:
         groups = self._cluster.jobs.groups
         if len(self._stale_jobs) > 2 * (len(self.by_key) + len(groups)) + MOST_INSERTED:
             self._stale_jobs.intersection_update(self.by_key.keys() | groups.keys())
+
+    def _note_outage(self, kind: type, key: ObjectKey, _: object, now: object) -> None:
+        if kind is Node:
+            text = outage_text(now if isinstance(now, Node) else None) or None
+            if exchange(self._outages, key.name, text) != text:
+                self._stale_pods.update(pod.key for pod in self._cluster.placements.pods_on(key.name))
 
     def _note_devices(self, kind: type, key: ObjectKey, before: object, now: object) -> None:
         if kind is DeviceClass:

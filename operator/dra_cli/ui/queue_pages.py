@@ -185,7 +185,7 @@ def waiting_rows(snapshot: Snapshot, request: PageRequest) -> int:
 
 
 def degraded_jobs(snapshot: Snapshot, request: PageRequest) -> list[JobSummary]:
-    """Return the jobs that pass the filters and need repair or have a faulty device."""
+    """Return the jobs that pass the filters and need repair or have a faulty device or node."""
     summaries = job_summaries(snapshot)
     return _filtered(snapshot, request, map(summaries.by_key.__getitem__, sorted(summaries.troubles)))
 

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_apiserver.http_front import HttpFront
 from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_cases.command import dra, findings
 from dra_scheduling.basics.times import time_of
@@ -106,6 +107,24 @@ def test_a_gpu_that_has_left_its_slice_is_shown_as_a_fault(words):
     out = dra(*words.split(), "-", "-o", "table", text=without_faulty_gpu()).out
 
     assert re.search(f"train-1.*{DEVICE}.* left its ResourceSlice", " ".join(out.split()))
+
+
+@pytest.mark.parametrize(
+    ("change", "causes"),
+    [
+        (lambda devices: devices, [CAUSE]),
+        (lambda devices: [one for one in devices if one["name"] != "gpu-1"], ["left its ResourceSlice"]),
+        (lambda devices: [one | {"taints": []} for one in devices], []),
+    ],
+    ids=["tainted", "left its slice", "sound"],
+)
+def test_the_doctor_names_a_pod_on_a_faulty_device(change, causes, tmp_path):
+    with HttpFront(list(yaml.safe_load_all(with_devices(change)))) as server:
+        found = json.loads(dra("doctor", "--kubeconfig", str(server.kubeconfig(tmp_path))).out)
+
+    said = [one["details"] for one in found if one["message"] == "pod default/train-1 runs on a faulty device"]
+    assert len(said) == len(causes)
+    assert all(DEVICE in line and cause in line for (line,), cause in zip(said, causes, strict=True))
 
 
 def test_such_a_gpu_is_listed_as_used_and_its_pod_stays():

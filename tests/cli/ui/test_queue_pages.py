@@ -175,6 +175,19 @@ def test_the_list_of_jobs_follows_its_filters(example, query, expected):
     assert names(rows(example, f"/jobs?{query}", "jobs")) == expected
 
 
+def test_a_job_is_degraded_while_its_node_is_down(example):
+    site = copy_of(example)
+    member = next(one for one in site.snapshot.of(Pod) if one.key.name == "diffusion-1")
+    node = next(one for one in site.snapshot.of(Node) if one.name == member.spec.node_name)
+    assert "Node is down" not in site.get("/jobs").html
+
+    site.snapshot.add([replace(node, status=replace(node.status, conditions=(replace(node.ready, status="Unknown"),)))])
+    assert "diffusion" in names(rows(site, "/jobs?state=degraded", "jobs"))
+
+    site.snapshot.add([node])
+    assert "Node is down" not in site.get("/jobs").html
+
+
 def test_a_gang_that_needs_repair_or_has_a_faulty_device_comes_first(example):
     site = copy_of(example)
     member = next(one for one in site.snapshot.of(Pod) if one.key.name == "diffusion-1")

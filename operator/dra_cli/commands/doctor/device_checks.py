@@ -1,4 +1,4 @@
-"""What DRA drivers publish, and whether pods can ask for it."""
+"""What DRA drivers publish, whether pods can ask for it, and which pods run on faulty devices."""
 
 from collections.abc import Iterable, Iterator, Sequence
 
@@ -8,6 +8,7 @@ from dra_cli.commands.check.resource_slices import sharing_traps
 from dra_cli.commands.check.two_ways import ONE_WAY, announcers
 from dra_cli.commands.check.uncounted_resources import uncounted_text
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
+from dra_cli.reports.fault_rows import fault_records
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.scheduler_flags import written_gpu
@@ -22,10 +23,13 @@ from dra_scheduling.cycle.nodes.launchable_room import LaunchableRoom
 from dra_scheduling.devices import INCOMPLETE, PoolIndex
 from dra_scheduling.fit.two_ways import REMEDY
 from dra_scheduling.jobs.shard_scope import ShardScope
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.queues import Queue
-from dra_scheduling.model.pods import Node
+from dra_scheduling.model.device_faults import unhealthy_resources
+from dra_scheduling.model.device_taint_rules import DeviceTaintRule
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import Shard
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.queues.amounts import GPU, DeviceResource
@@ -47,7 +51,7 @@ async def check_devices(cluster: ExaminedCluster, installation: Installation) ->
     queues = [one for one in cluster.objects(Queue) if isinstance(one, Queue)]
     defined = {resource.name for one in queues for resource in terms_of(one).defined}
     state = cluster.derived(state_of, (installation, None, tuple(filter(cluster.objects, KINDS))))
-    found += (*two_way_findings(state), *uncounted_gpu_findings(state))
+    found += (*two_way_findings(state), *uncounted_gpu_findings(state), *faulty_pod_findings(cluster, installation))
     if defined:
         if gaps := state.charges.model_gaps():
             kinds = tuple(filter(cluster.objects, (*KINDS, NodePool, InstanceType)))
@@ -95,6 +99,22 @@ def two_way_findings(state: Cluster) -> Iterator[Diagnosis]:
         names = tuple(one.node.name for one in nodes)
         message = f"on node {some_of(names)}, {who} announce the same devices, {ONE_WAY}"
         yield Diagnosis(Health.WARNING, message, REMEDY, names)
+
+
+def faulty_pod_findings(cluster: ExaminedCluster, installation: Installation) -> Iterator[Diagnosis]:
+    """Yield the running pods whose device is tainted, unhealthy or published no more. Nodes are checked elsewhere."""
+    features = installation.settings_of(Role.SCHEDULER).feature_gates
+    state = Cluster(features=features, gpu=counted_gpu(cluster.objects(Queue), installation))
+    for value in cluster.objects(DeviceClass, ResourceSlice, DeviceTaintRule, ResourceClaim):
+        state.apply(value)
+    for pod in cluster.objects(Pod):
+        if isinstance(pod, Pod) and pod.spec.node_name and (pod.has_claims or any(unhealthy_resources(pod))):
+            state.apply(pod)
+    if records := fault_records(state):
+        names = tuple(dict.fromkeys(one["pod"] for one in records))
+        lines = tuple("pod {pod} on {node}: {device}: {cause}".format_map(one) for one in records)
+        remedy = "repair the device, or delete the pod so that it starts on another; `dra devices` lists the causes"
+        yield Diagnosis(Health.WARNING, f"pod {some_of(names)} runs on a faulty device", remedy, lines)
 
 
 def uncounted_gpu_findings(state: Cluster) -> Iterator[Diagnosis]:

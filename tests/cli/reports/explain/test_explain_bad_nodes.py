@@ -75,6 +75,15 @@ def test_the_doctor_names_pods_on_a_node_that_is_down(phase, ready, found, tmp_p
     assert waits_of_doctor(bound(phase, ready), tmp_path) == found
 
 
+@pytest.mark.parametrize(
+    ("phase", "ready", "is_degraded"),
+    [("Running", "Unknown", True), ("Succeeded", "Unknown", False), ("Running", "True", False)],
+)
+def test_a_job_on_a_node_that_is_down_is_degraded(phase, ready, is_degraded):
+    assert (f"pod p: {DEAD}" in dra("jobs", "-f", "-", text=as_list(bound(phase, ready))).out) == is_degraded
+    assert ("Node is down" in said("jobs --state degraded", bound(phase, ready))) == is_degraded
+
+
 def test_the_doctor_and_the_list_of_jobs_name_binds_that_keep_failing(tmp_path):
     refused = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": CLOSED}
     objects = cluster({}, {"phase": "Pending", "conditions": [refused]})
