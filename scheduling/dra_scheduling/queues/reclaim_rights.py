@@ -704,6 +704,12 @@ def growth(demand: Amounts, freed: Amounts) -> Amounts:
     return {name: amount for name, amount in plus(demand, freed, -1).items() if amount > 0}
 
 
+def has_borrower(table: ShareTable, queue: str, others: Iterable[str]) -> bool:
+    """Whether one of the others is above any of its quotas, on the level on which it is compared with the queue."""
+    payers = (_position(table, name) for name in {table.tree.diverging_ancestors(queue, one)[1] for one in others})
+    return any(one.held.get(name, 0) > quota for one in payers for name, quota in one.deserved.items())
+
+
 def _position(table: ShareTable, queue: str) -> _Position:
     """Return the queue's position. Its part of the remainder is negative while the other part is above all of it."""
     deserved = table.deserved(queue)

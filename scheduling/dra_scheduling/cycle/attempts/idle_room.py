@@ -67,6 +67,11 @@ class IdleRoom:
         self._left_over: dict[str, tuple[Hold, dict[Wanted, int | None]]] = {}
         """By reserved node, its hold, and what that leaves to the pods which it keeps out."""
 
+    @property
+    def is_read(self) -> bool:
+        """Whether there was a `look` since all was forgotten."""
+        return self._cursor >= 0
+
     def look(self) -> None:
         """Read the nodes that have changed. Not during a trial."""
         cluster, known = self._cluster, self._state.nodes
@@ -120,7 +125,7 @@ class IdleRoom:
         """
         reserved, nodes = self._cluster.reservations, dict(self._taking_one(sizes))
         holds = [hold for name, one in nodes.items() if one.reservation and (hold := reserved.on(name))]
-        if self._cursor < 0 or not holds:
+        if not (self.is_read and holds):
             return False
         closed = reserved.wholly_closed_among(pod, {one.beneficiary: reserved.terms[one.beneficiary] for one in holds})
         nodes |= {one.node: self._beside(one, sizes.wanted) for one in holds if one.beneficiary in closed}
@@ -151,7 +156,7 @@ class IdleRoom:
 
     def few_nodes(self, sizes: PodSizes) -> list[str] | None:
         """Return the nodes that may take one such pod; None if there are many, or before the first look."""
-        if self._cursor < 0:
+        if not self.is_read:
             return None
         found = dict(islice(self._taking_one(sizes), FEW_NODES + 1))
         return sorted(found) if len(found) <= FEW_NODES else None

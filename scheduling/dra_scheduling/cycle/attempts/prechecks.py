@@ -32,8 +32,8 @@ from dra_scheduling.fit.ranking.node_ranking import Refused as RefusedNode
 from dra_scheduling.gangs.node_room import NodeRoom
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
-from dra_scheduling.victims.actions import may_join_moves
-from dra_scheduling.victims.occupants import VictimAttributes
+from dra_scheduling.victims.actions import may_evict_anybody, may_join_moves
+from dra_scheduling.victims.occupants import OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor, with_present_quota
 from dra_scheduling.victims.search.part_room import PartCounts
 from dra_scheduling.volumes.pod_volumes import volume_places
@@ -72,6 +72,8 @@ class Prechecks:
     def __init__(self, cluster: Cluster, preemption: Preemption, idle: IdleRoom) -> None:
         self._cluster, self._preemption, self._idle = cluster, preemption, idle
         self._freeable: dict[frozenset[VictimAttributes], dict[str, IdleNode]] = {}
+        self._leaving: dict[Hashable, frozenset[VictimAttributes] | None] = {}
+        """By line, the attributes of the terminating pods if its jobs can evict nobody, else None."""
         self._movers: dict[Hashable, bool] = {}
         self._searchers: dict[Hashable, WaitingSet] = {}
         """The set that searches for all of its line that ask for as many of the same devices."""
@@ -100,6 +102,7 @@ class Prechecks:
         self._room.clear()
         self._rights.clear()
         self._freeable.clear()
+        self._leaving.clear()
         self._movers.clear()
         self._searchers.clear()
         self._smallest.clear()
@@ -136,12 +139,35 @@ class Prechecks:
         is_within = self._is_within_limits(ask)
         if may_fit and is_within and (result := self._for_room(equal, ask, shape, is_put_off=is_put_off)):
             return result
-        if may_search and is_put_off and ask.sizes:
-            searches = self._is_searcher(equal, ask, is_within=is_within) and not self._has_just_searched(equal)
-            return PrecheckResult.UNSURE if searches else PrecheckResult.NONE
-        if may_search and shape not in self._rights:
-            self._rights[shape] = self._preemption.has_rights(self._present(ask, is_within=is_within), ask.least)
-        return PrecheckResult.UNSURE if may_search and self._rights[shape] else PrecheckResult.NONE
+        searches = may_search and self._is_worth_search(equal, ask, shape, is_within=is_within, is_put_off=is_put_off)
+        return PrecheckResult.UNSURE if searches else PrecheckResult.NONE
+
+    def _is_worth_search(
+        self, equal: WaitingSet, ask: _Ask, shape: Hashable, *, is_within: bool, is_put_off: bool
+    ) -> bool:
+        if is_put_off and ask.sizes:
+            return self._is_searcher(equal, ask, is_within=is_within) and not self._has_just_searched(equal)
+        if shape not in self._rights:
+            job = self._present(ask, is_within=is_within)
+            is_hopeless = self._has_nobody_to_evict(equal.key.terms, ask, job)
+            self._rights[shape] = not is_hopeless and self._preemption.has_rights(job, ask.least)
+        return self._rights[shape]
+
+    def _has_nobody_to_evict(self, terms: str, ask: _Ask, job: Preemptor) -> bool:
+        """Whether the job's line has no victims, and what is idle or coming free is too little even with moves.
+
+        Once nodes are lost, a whole backlog may be within its quota while no queue borrows. Any terminating pod gives
+        each of these jobs a right to search, although that pod's room is mostly promised.
+        """
+        if not (ask.sizes and self._idle.is_read) or job.has_overruns:
+            return False
+        if (line := (terms, job.outranks_equals)) not in self._leaving:
+            (occupants := self._preemption.occupants).refresh()
+            leaving = (one for one in occupants.present.attributes if one.state is OccupantState.LEAVING)
+            self._leaving[line] = None if may_evict_anybody(occupants, job) else frozenset(leaving)
+        if (kinds := self._leaving[line]) is None or self._may_move(ask, self._freed_by(kinds).values()):
+            return False
+        return not all(self._has_room_without(kinds, one) for one in ask.sizes)
 
     def _present(self, ask: _Ask, *, is_within: bool) -> Preemptor:
         return replace(with_present_quota(self._cluster, ask.preemptor), is_over_limit=not is_within)
@@ -167,10 +193,8 @@ class Prechecks:
         if not rights:
             return False
         kinds = frozenset(kind for one in rights if not one.has_moves for kind in one.tiers)
-        if kinds not in self._freeable:
-            self._freeable[kinds] = self._idle.without(self._preemption.occupants.having(kinds))
         needs_moves = not all(self._has_room_without(kinds, one) for one in ask.sizes)
-        if needs_moves and not self._may_move(ask, self._freeable[kinds].values()):
+        if needs_moves and not self._may_move(ask, self._freed_by(kinds).values()):
             return False
         if (
             needs_moves
@@ -180,9 +204,15 @@ class Prechecks:
             return False
         return self._searchers.setdefault((group, needs_moves), equal) is equal or (is_smallest and not needs_moves)
 
+    def _freed_by(self, kinds: frozenset[VictimAttributes]) -> dict[str, IdleNode]:
+        """Return the nodes that would have idle devices once all pods with these attributes are gone."""
+        if kinds not in self._freeable:
+            self._freeable[kinds] = self._idle.without(self._preemption.occupants.having(kinds))
+        return self._freeable[kinds]
+
     def _has_room_without(self, kinds: frozenset[VictimAttributes], sizes: PodSizes) -> bool:
         """Whether such pods may fit once all pods with these attributes are gone."""
-        nodes = with_parts(self._freeable[kinds], PartCounts(self._preemption.occupants, kinds), sizes.wanted)
+        nodes = with_parts(self._freed_by(kinds), PartCounts(self._preemption.occupants, kinds), sizes.wanted)
         return has_room(sizes, (idle for _, idle in nodes))
 
     def _may_join_moves(self, group: Hashable, preemptor: Preemptor) -> bool:

@@ -1,16 +1,22 @@
 """In a long backlog, borrowers search for victims in turns. Free room and jobs within quota wait for no turn."""
 
 import pytest
+from msgspec.structs import replace
 
 from dra_cases.backlogs import Backlog, RandomBacklog
+from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import objects
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle import search_policy
 from dra_scheduling.cycle.attempts.prechecks import Prechecks
 from dra_scheduling.cycle.background import attempt_search
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.search_policy import FEW_PROMISES, FEW_SETS, LONGEST_TURN
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.actions import SearchResult
+from dra_scheduling.victims.reclaim import Reclaim
 from dra_scheduling.victims.search import candidates
+from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
 
 pytestmark = pytest.mark.slow
 
@@ -45,9 +51,9 @@ def test_free_room_goes_at_once_to_the_oldest_borrower_that_fits_and_costs_one_a
     assert world.turns == list(world.placed) == ["w20"]
 
 
-def put_off(world: Backlog, gpus: int) -> None:
+def put_off(world: Backlog, gpus: int, **said: object) -> None:
     for number in range(UNLIKE):
-        world.submit(f"w{number}", gpus=gpus, cpu=f"{4_000 - 10 * number}m", queue="b")
+        world.submit(f"w{number}", gpus=gpus, cpu=f"{4_000 - 10 * number}m", queue="b", **said)
     world.settle(2 * LONGEST_TURN)
 
 
@@ -162,6 +168,58 @@ def test_a_borrower_evicts_within_a_turn_once_it_has_the_right() -> None:
     world.settle(LONGEST_TURN)
 
     assert (world.started, len(world.victims)) == (["w1"], 7)
+
+
+def short_of_nodes(**of_r3: object) -> Backlog:
+    """The quotas are for more nodes than are left. Queue b waits within its own, and h awaits the end of r0."""
+    pods = {f"r{number}": {"gpus": 2, "cpu": 1, "runs": "n", "queue": "a", "priority": 1} for number in range(4)}
+    pods["r0"] |= {"priority": 0}
+    pods["r3"] |= of_r3
+    quotas = {"a": 8, "b": 8, "c": 2, "d": 0}
+    cluster = {"nodes": {"n": {"gpus": 8, "cpu": 64}}, "quotas": quotas, "budgets": {"x": 0}, "pods": pods}
+    eviction = EvictionSettings(budgets=BudgetPolicy.RESPECT)
+    world = Backlog(cluster, SchedulerSettings(reservation_seconds=-1, eviction=eviction))
+    put_off(world, 2, priority=1)
+    world.submit("h", gpus=2, cpu=1, queue="a", priority=1)
+    world.run(2)
+    assert world.victims == ["r0"]
+    terminate(world, "r0")
+    world.turns.clear()
+    return world
+
+
+def terminate(world: Backlog, name: str) -> None:
+    pod = world.find(Pod, name)
+    world.put(replace(pod, metadata=replace(pod.metadata, deletion_timestamp=time_of(world.now + 30))))
+    world.run(2)
+
+
+def test_jobs_within_their_quota_do_not_search_for_room_that_is_promised_while_nobody_borrows() -> None:
+    world = short_of_nodes()
+
+    world.submit("passing", gpus=1, queue="c")
+    (rights,) = calls_to(lambda: world.run(2), Reclaim.__init__)
+
+    assert set(world.turns) <= {"passing", "h"}
+    assert rights < FEW_SETS
+
+
+def test_such_a_job_is_promised_the_room_of_another_terminating_pod_at_once() -> None:
+    world = short_of_nodes()
+
+    terminate(world, "r1")
+
+    assert world.cluster.placements.promise_of(world.find(Pod, "w0").metadata.uid)
+
+
+@pytest.mark.parametrize("queue", ["b", "d"], ids=["preempts", "reclaims"])
+def test_such_a_job_evicts_at_once_when_it_has_a_victim(queue: str) -> None:
+    world = short_of_nodes(queue=queue, priority=0, budget="x")
+
+    world.put(*objects({"budgets": {"x": 1}}))
+    world.run(2)
+
+    assert world.victims == ["r0", "r3"]
 
 
 def test_jobs_that_await_very_many_victims_are_not_all_tried_after_each_of_them() -> None:

@@ -2,11 +2,13 @@
 
 import pytest
 
+from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.state.hold_book import HoldBook
 
 RUNS = {"containerStatuses": [{"state": {"running": {"startedAt": "2026-01-01T00:00:00Z"}}}]}
 HIGH = {"pods": {"h": {"gpus": 1, "priority": 9}}}
@@ -40,6 +42,24 @@ def test_nobody_is_evicted_for_a_job_that_fits_after_a_cool_down(restarts):
     world.run(35)
 
     assert (world.placed, world.victims) == ({"h": "a"}, [])
+
+
+@pytest.mark.parametrize("is_gone", [False, True], ids=["dead", "gone"])
+def test_the_cool_downs_of_a_lost_node_cost_a_job_no_trial(is_gone):
+    pods = {name: {"gpus": 1, "runs": node, "status": RUNS} for name, node in ("ka", "lb")}
+    cluster = {"nodes": {"a": {"gpus": 1}, "b": {"gpus": 1}}, "pods": pods}
+    world = VictimWorld(objects_of(cluster), SchedulerSettings(cooldown_seconds=30))
+    world.run()
+    taint = {"key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"}
+    world.put(*objects({"nodes": {"a": {"gpus": 1, "spec": {"taints": [taint]}}}}))
+    if is_gone:
+        world.drop(Node, "a")
+    delete_by_force(world, "k", restarts=False)
+    assert world.cluster.holds
+    world.put(*objects(HIGH))
+
+    assert calls_to(lambda: world.run(1), HoldBook._set) == [0]  # noqa: SLF001 - what a trial of a hold costs
+    assert world.victims == ["l"]
 
 
 @restarts
