@@ -33,6 +33,8 @@ class ReclaimAndMove(Rights):
         self.reclaim, self._move = reclaim, Consolidate(occupants, preemptor)
         self.moved: Collection[str] | None = None
         """The UIDs of the pods that move, once that is settled."""
+        self._stays_next: dict[frozenset[Occupant], bool] = {}
+        """By victims of the job's queue. Most nodes have none, and so ask the same."""
         super().__init__(occupants, preemptor)
 
     @property
@@ -116,8 +118,11 @@ class ReclaimAndMove(Rights):
 
     def rules_out(self, nodes: Collection[str], least: Cost, remote: Sequence[Occupant]) -> Refusal | None:  # noqa: ARG002 - it includes reclaim
         """Return a refusal if no move in the domain is allowed and cheap enough. Reclaim alone has been tried."""
-        if self._is_next_victim(self._own_victims(nodes, remote)):
-            return STUCK
+        if self._move.refusal:
+            if (own := frozenset(self._own_victims(nodes, remote))) not in self._stays_next:
+                self._stays_next[own] = self._is_next_victim(own)
+            if self._stays_next[own]:
+                return STUCK
         return None if self._move.may_complete(nodes, self.reclaim.tiers) else STUCK
 
     def _is_next_victim(self, lost: Iterable[Occupant]) -> bool:

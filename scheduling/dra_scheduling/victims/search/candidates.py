@@ -16,7 +16,7 @@ from dra_scheduling.allocation.search_budget import never
 from dra_scheduling.basics.mappings import summed
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.plugins.inter_pod_affinity import AntiAffinityDomains
-from dra_scheduling.gangs.node_counts import NodeCounts, needs_of
+from dra_scheduling.gangs.node_counts import NodeCounts, needs_of, wanted_by
 from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
@@ -38,7 +38,7 @@ COUNT_STEPS = 5
 """What it costs to count one node."""
 FEW_NODES = 32
 """A domain of up to so many nodes is always read as a whole."""
-MANY_NODES = 256
+MANY_NODES = 64
 BARREN = Refusal(reason="NoVictims", message="no idle device and no allowed victim", wake=ClusterEvent.ROOM, found=-1)
 CLOSED = Refusal(reason="NoVictims", message="affinity or spread rules it out", wake=ClusterEvent.DOMAINS, found=-1)
 Domain = Collection[str]
@@ -278,15 +278,18 @@ class Candidates:
     def _barren(self, nodes: Domain) -> set[str]:
         """Return the nodes of a large cluster with neither idle devices nor candidates. For a preemption that is most.
 
-        Counting them would only say in more detail why they are of no use.
+        Counting them would only say in more detail why they are of no use, and each class of pods would count anew.
+        Victims elsewhere do not help, since a device that several nodes reach always counts as idle.
         """
         occupants, demand = self._occupants, self._preemptor.demands[0]
-        if len(occupants.on) <= MANY_NODES or self._first_remote or not nodes:
+        if len(occupants.on) <= MANY_NODES or not nodes:
             return set()
         if not needs_of(self._cluster, demand.classes, demand.shared)[0]:
             return set()
-        full = set(nodes).difference(SpareDevices(occupants).nodes())
-        return {node for node in full if self._tiers.keys().isdisjoint([one.attributes for one in occupants.on[node]])}
+        spare, wanted = SpareDevices(occupants), wanted_by(self._cluster, demand.classes, demand.shared)
+        tiers = self._tiers.keys()
+        kept = (node for node in nodes if tiers.isdisjoint([one.attributes for one in occupants.on[node]]))
+        return {node for node in kept if not spare.has_any(node, wanted)}
 
     def _once[Answer](self, node: str, question: Hashable, answer: Callable[[Domain], Answer]) -> Answer:
         """Return the answer for a node, which is kept for this moment while its own pods keep their tiers.

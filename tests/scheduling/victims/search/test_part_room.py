@@ -26,6 +26,8 @@ from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import waiting_preemptor
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.room_times import RoomTimes
+from dra_scheduling.victims.search import candidates
+from dra_scheduling.victims.search.bounds import RoomBound
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.settings import DEFAULT_EVICTION
 from dra_scheduling.wire import read
@@ -173,6 +175,42 @@ def test_a_borrower_whose_own_victims_are_too_small_for_its_share_has_no_search_
     assert not may_join_moves(*job_of(world), DEFAULT_EVICTION)
 
 
+def test_the_nodes_without_a_borrowers_own_victims_share_one_look_at_its_share():
+    def looks(others):
+        nodes = [f"plain{number}" for number in range(others)]
+        pods = full("mig", queue="a", priority=60) | {name: pod for node in nodes for name, pod in full(node).items()}
+        pods |= {name: pods[name] | {"priority": 10} for name in ("mig-0-0", "mig-1-0")}
+        pods |= {"w": waiting(priority=50), "short": waiting(cards=2, queue="c")}
+        world = world_of(["mig", *nodes], pods, {"a": 2, "b": 2 * others - 2, "c": 2})
+        return calls_to(lambda: victims_in(world), CombinedRights.exceeds_share_anywhere)
+
+    assert looks(6) == looks(2) > [1]
+
+
+@pytest.mark.parametrize("quota", [0, {"quota": 0, "limit": 2}], ids=["", "at its limit"])
+@pytest.mark.parametrize("sort", ["plain", "mig", "shared"])
+def test_in_a_large_cluster_no_node_is_counted_that_has_neither_a_victim_nor_room(sort, quota, monkeypatch):
+    monkeypatch.setattr(candidates, "MANY_NODES", 0)
+
+    def counted(others):
+        nodes = [f"{sort}{number}" for number in range(others)]
+        pods = {name: pod for node in nodes for name, pod in full(node, moves=False).items()}
+        pods |= full("plain", queue="a", priority=10, moves=False) | {"w": waiting(cards=3, priority=50)}
+        world = world_of(["plain", *nodes], pods, {"a": quota, "b": 2 * others + 2})
+        return calls_to(lambda: victims_in(world), RoomBound.__init__)
+
+    assert counted(3) == counted(1) > [0]
+
+
+@pytest.mark.parametrize(("node", "size"), [("plain1", None), ("mig", "4g.40gb"), ("shared", 60)])
+def test_a_job_at_its_limit_gets_the_idle_card_of_a_node_without_victims(node, size, monkeypatch):
+    monkeypatch.setattr(candidates, "MANY_NODES", 0)
+    pods = {"own": running("plain0", 0, queue="a", priority=10), "fixed": running(node, 0, priority=90)}
+    pods["w"] = waiting(size, priority=50, selector={"model": "y"})
+
+    assert victims_in(world_of(["plain0", node], pods, {"a": {"quota": 1, "limit": 1}, "b": 1})) == ["own"]
+
+
 def test_no_move_is_tried_while_the_fair_share_of_a_model_protects_the_only_borrower(monkeypatch):
     both = {"requests": [CARD | {"count": 2}], "has": [f"{nvidia.DRIVER}/plain2/gpu-{card}" for card in range(2)]}
     pods = full("plain0") | full("plain1") | {"pair": running("plain2", 0, queue="c") | {"wants": both}, "w": waiting()}
@@ -262,6 +300,16 @@ def test_the_proofs_refuse_no_job_that_has_room_or_victims_without_them(seed, mo
     drop_proofs(monkeypatch)
 
     assert {name: victims_in(world, name) for name in refused} == dict.fromkeys(refused)
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_a_search_that_skips_the_nodes_without_victims_and_room_finds_the_same_among_parts(seed, monkeypatch):
+    world = random_world(seed)
+    found = {name: victims_in(world, name) for name in ("j0", "j1", "j2", "j3") if not fits(world, name)}
+
+    monkeypatch.setattr(candidates, "MANY_NODES", 0)
+
+    assert {name: victims_in(world, name) for name in found} == found
 
 
 @pytest.mark.parametrize(("node", "size"), [("mig", None), ("mig", "4g.40gb"), ("shared", None), ("shared", 60)])
