@@ -103,13 +103,14 @@ def two_way_findings(state: Cluster) -> Iterator[Diagnosis]:
 
 def faulty_pod_findings(cluster: ExaminedCluster, installation: Installation) -> Iterator[Diagnosis]:
     """Yield the running pods whose device is tainted, unhealthy or published no more. Nodes are checked elsewhere."""
+    bound = (pod for pod in cluster.objects(Pod) if isinstance(pod, Pod) and pod.spec.node_name)
+    if not (pods := [pod for pod in bound if pod.has_claims or any(unhealthy_resources(pod))]):
+        return
+    # The state that the other checks share has no pods and claims, since they ask what an empty cluster offers.
     features = installation.settings_of(Role.SCHEDULER).feature_gates
     state = Cluster(features=features, gpu=counted_gpu(cluster.objects(Queue), installation))
-    for value in cluster.objects(DeviceClass, ResourceSlice, DeviceTaintRule, ResourceClaim):
+    for value in (*cluster.objects(DeviceClass, ResourceSlice, DeviceTaintRule, ResourceClaim), *pods):
         state.apply(value)
-    for pod in cluster.objects(Pod):
-        if isinstance(pod, Pod) and pod.spec.node_name and (pod.has_claims or any(unhealthy_resources(pod))):
-            state.apply(pod)
     if records := fault_records(state):
         names = tuple(dict.fromkeys(one["pod"] for one in records))
         lines = tuple("pod {pod} on {node}: {device}: {cause}".format_map(one) for one in records)
