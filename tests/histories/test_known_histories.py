@@ -274,3 +274,7 @@ def test_the_gpus_that_another_scheduler_has_won_are_no_room_that_would_spare_a_
 
 def test_no_place_is_owed_that_was_lost_in_the_instant_in_which_the_scheduler_stopped():
     assert judged(plan_of(12_000_817))[1] == []
+
+
+def test_a_service_stays_up_if_a_later_pod_displaces_a_gang_and_leaves_room():
+    assert judged(plan_of(20_000_223))[1] == []

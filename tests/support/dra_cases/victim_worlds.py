@@ -75,8 +75,9 @@ class VictimWorld(Loop):
             self.stranded += [pod.metadata.name for gang in decisions.stale for pod in gang.pods]
             self.notices += [f"{one.reason}: {one.message}" for one in decisions.notices]
             self.put(*decisions.eviction_records)
-            for key in decisions.expired_records:
-                self.remove(self.api.get(EvictionRecord, key))
+            # As for the operator's writer, a record may end before it was written.
+            for record in filter(None, [self.api.get(EvictionRecord, key) for key in decisions.expired_records]):
+                self.remove(record)
             for one in decisions.withdrawn_promises:
                 self.remove(self.api.get(BindRequest, one.pod.key))
             for group in (*decisions.promises, *decisions.bind_groups):

@@ -26,6 +26,8 @@ class Reporting:
         """Return the places and conditions of these pods. A pod that awaits a plan for new nodes has none yet."""
         provisioner, yielding = self._attempts.provisioner, self._attempts.yielding
         found: list[Assignment | PodCondition] = []
+        if spared := self._attempts.spare_needless(now):
+            outcomes = [spared.get(one.pod.metadata.uid, one) for one in outcomes]
         for outcome in outcomes:
             reported = outcome if provisioner is None else provisioner.consider(outcome, now)
             reported = self._promises.condition_of(outcome) or reported
