@@ -25,6 +25,8 @@ class WaitKind(StrEnum):
     KARPENTERS_NODE = "KarpentersNode"
     INITIALIZED_CONDITION = "InitializedCondition"
     DEAD_NODE = "DeadNode"
+    FAILING_MACHINE = "FailingMachine"
+    FAILED_SOURCE = "FailedSource"
     REMOVAL = "Removal"
     REPLACEMENT = "Replacement"
     DRAIN = "Drain"
@@ -157,6 +159,21 @@ WAITS: dict[WaitKind, WaitRule] = {
         _BOOT_SECONDS,
         "from the last change of `Ready`",
     ),
+    WaitKind.FAILING_MACHINE: WaitRule(
+        _CLAIM,
+        "its empty node in a NodePool of this scheduler to start a pod, while kubelet keeps rejecting those of one "
+        "controller, or the binds of the pod for which it was launched keep failing",
+        "It is removed as `Empty`. With `consolidateAfter: Never`, that holds only if it was launched for such a pod.",
+        900.0,
+        "from the first failure",
+    ),
+    WaitKind.FAILED_SOURCE: WaitRule(
+        _CLAIM,
+        "a cheaper NodePool or type that has failed a pod of the same controller to start one, before a consolidation",
+        "Its node may be replaced by such a one.",
+        86_400.0,
+        "from the last failure",
+    ),
     WaitKind.REMOVAL: WaitRule(
         _CLAIM,
         "the scheduler to remove its empty node, which was given up",
@@ -228,14 +245,15 @@ WAITS: dict[WaitKind, WaitRule] = {
     ),
     WaitKind.UNTRIED_POOL: WaitRule(
         _POD,
-        "several nodes on which its binds keep failing, in place of a node of a NodePool without such a failure",
+        "several nodes that keep failing its binds or rejecting it, in place of a node of a NodePool without such a "
+        "failure",
         "A node is planned in such a NodePool.",
         600.0,
         "at most, from the first failure in the last NodePool that it tried",
     ),
     WaitKind.PURCHASE_PAUSE: WaitRule(
         _POD,
-        "several nodes on which its binds keep failing, in place of another node of their NodePools",
+        "several nodes that keep failing its binds or rejecting it, in place of another node of their NodePools",
         "A node is planned. The empty ones are removed once they have failed again.",
         3_600.0,
         "at most, from the first failure on the last of them",

@@ -21,6 +21,7 @@ from dra_scheduling.fit.plugins.reservation import NODE_RESERVED, is_stored_rese
 from dra_scheduling.model.crds.bind_faults import KEEP_FAILING
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, claim_keys
 from dra_scheduling.provisioning.who_provisions import NO_NEW_NODE, NOT_SCHEDULED, WAITING_FOR_NODE
+from dra_scheduling.state.node_failures import BINDS_KEEP_FAILING
 from dra_scheduling.volumes.pod_volumes import CLAIM_NOT_FOUND, is_stored_missing_claim
 
 
@@ -42,7 +43,7 @@ _ROOM = PendingCause("InsufficientResource", "Too little CPU or memory")
 _RESERVED = PendingCause(NODE_RESERVED, "Room is reserved for another job")
 _NEW_NODE = PendingCause(NOMINATED, "A new node is coming", "info")
 _VICTIMS = PendingCause(WAITING_FOR_VICTIMS, "Pods are making room", "info")
-_BINDS = PendingCause("BindsKeepFailing", "Its binds keep failing", "bad")
+_BINDS = PendingCause(BINDS_KEEP_FAILING, "Its binds keep failing", "bad")
 _GANG = PendingCause("GangDoesNotFit", "The gang does not fit")
 _NO_NODE = PendingCause(UNSCHEDULABLE, "No node fits")
 _QUEUE = PendingCause("QueueInvalid", "Its queue cannot be used", "bad")

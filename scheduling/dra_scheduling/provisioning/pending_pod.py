@@ -33,7 +33,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.pod_requirements import Variant, away_from, preferred_models, preferred_terms, variants
-from dra_scheduling.state.node_failures import MAY_BE_REJECTED
+from dra_scheduling.state.node_failures import BINDS_KEEP_FAILING, MAY_BE_REJECTED, REJECTS_PODS
 from dra_scheduling.state.node_sources import MachineSource
 from dra_scheduling.template_devices import PodClaims, Replanning
 
@@ -51,7 +51,7 @@ class PastFailures(msgspec.Struct, frozen=True):
     @property
     def refusal(self) -> Refusal:
         """The `doubt` as a refusal."""
-        reason = "NodeRejectsPods" if self.doubt == MAY_BE_REJECTED else "BindsKeepFailing"
+        reason = REJECTS_PODS if self.doubt == MAY_BE_REJECTED else BINDS_KEEP_FAILING
         return Refusal(reason=reason, message=self.doubt, wake=ClusterEvent.NODE)
 
     def closes(self, pool: str) -> bool:

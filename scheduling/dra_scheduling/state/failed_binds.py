@@ -17,12 +17,11 @@ from operator import attrgetter, itemgetter
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import exchange, grouped_by, remove_member
-from dra_scheduling.basics.pauses import doubling_pause
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bind_faults import BindFault
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.state.cluster_clock import ClockReader, ClusterClock
-from dra_scheduling.state.node_sources import MOST_POOLS_IN_A_ROW, MachineSource
+from dra_scheduling.state.node_sources import FIRST_PURCHASE_PAUSE, MOST_POOLS_IN_A_ROW, MachineSource, purchase_pause
 from dra_scheduling.waits import WaitKind
 
 REMEMBERED_SECONDS = 2_160.0
@@ -34,8 +33,6 @@ STRANDED_PATIENCE_SECONDS = 10.0
 """The same for a gang whose other members are bound. They are evicted as stale unless it finds room soon."""
 SHORTEST_CLOSURE, LONGEST_CLOSURE = 30.0, WaitKind.FAILING_NODES.seconds
 """Nodes are closed for as long as the failures have lasted. That takes the place of the pod's back-off."""
-FIRST_PURCHASE_PAUSE, LONGEST_PURCHASE_PAUSE = WaitKind.UNTRIED_POOL.seconds, WaitKind.PURCHASE_PAUSE.seconds
-"""A job that fails on several nodes may be the cause itself. The pause doubles with each NodePool's node among them."""
 
 
 class FailedBind(Value, frozen=True, kw_only=True):
@@ -57,6 +54,7 @@ class FailedBind(Value, frozen=True, kw_only=True):
     """Those with binding conditions, if they have failed."""
     is_dry_run: bool = False
     source: MachineSource | None = None
+    """None if the node is no NodePool's, or the pod's later Binding has cleared the source."""
     is_new: bool = False
     """Whether the node was launched for a pod that still waited."""
     is_over: bool = False
@@ -72,6 +70,11 @@ class FailedBind(Value, frozen=True, kw_only=True):
     def has_lasted(self) -> bool:
         """Whether it has come again after a while, which closes the job's failed nodes."""
         return self.first + self.patience <= self.last
+
+    @property
+    def given_up_from(self) -> float:
+        """From when on its closed node is not worth keeping. A new one is not paid for through a long pause."""
+        return min(self.buys_from, self.first + WaitKind.FAILING_MACHINE.seconds) if self.is_new else self.buys_from
 
     def is_repeated_by(self, later: FailedBind) -> bool:
         """Whether the same has failed again. A driver that attaches devices fails each once, to have it replaced."""
@@ -147,21 +150,25 @@ class FailedBinds(ClockReader):
             ]
         self._set(failed.job, kept)
 
-    def succeeded(self, job: str, uid: str, node: str) -> list[FailedBind]:
+    def succeeded(self, job: str, uid: str, node: str, source: MachineSource | None = None) -> list[FailedBind]:
         """Forget the pod's failures on the node to which it is bound after all; return those that were their node's.
 
         These have closed their node, and the pod is bound where its job has never failed. If it has failed there too,
-        something has been mended, such as a webhook that failed all binds.
+        something has been mended, such as a webhook that failed all binds. Its failures then say nothing of their
+        NodePools, nor do they of the `source` of its node.
         """
         known = self._by_job.get(job, ())
         own = [failed for failed in known if failed.uid == uid and not failed.is_over]
         if not own:
             return []
+        is_mended = any(failed.node == node and not failed.is_gone for failed in known)
+
+        def over(failed: FailedBind) -> FailedBind:
+            return replace(failed, is_over=True, source=None if is_mended or failed.source == source else failed.source)
+
         kept = (failed for failed in known if (failed.uid, failed.node) != (uid, node))
-        self._set(job, [replace(failed, is_over=True) if failed.uid == uid else failed for failed in kept])
-        if any(failed.node == node and not failed.is_gone for failed in known):
-            return []
-        return [failed for failed in own if failed.closed_until and not failed.is_gone]
+        self._set(job, [over(failed) if failed.uid == uid else failed for failed in kept])
+        return [] if is_mended else [failed for failed in own if failed.closed_until and not failed.is_gone]
 
     def forget_node(self, name: str) -> None:
         """Give the next node of that name a fresh start."""
@@ -247,14 +254,14 @@ def _ends_of(failures: Iterable[FailedBind]) -> set[float]:
 
 
 def _end_of_pause(failures: list[FailedBind]) -> float:
-    """Return from when on a job with these failures may get a new node."""
+    """Return from when on a job with these failures may get a new node. It may be the cause itself."""
     # Nodes that are gone may have had one name.
     nodes = {(one.node, one.first if one.is_gone else None): one for one in reversed(failures)}.values()
     if len(nodes) == 1:
         return 0.0
     of_pools = [one.first for one in nodes if one.source]
     start = max(of_pools, default=min(one.first for one in nodes))
-    return start + doubling_pause(max(len(of_pools), 1), FIRST_PURCHASE_PAUSE, LONGEST_PURCHASE_PAUSE)
+    return start + purchase_pause(len(of_pools))
 
 
 def _end_of_short_pause(failures: list[FailedBind]) -> float:

@@ -6,14 +6,12 @@ namespaces follow once two were hit: by `spec.nodeName`, any tenant can have its
 
 A rejection outlasts its pod, which a StatefulSet deletes at once, but then not a restart.
 
-Pods without a controller count together in their namespace. DaemonSets avoid no node. A pod evicts nobody and gets no
-new node while its controller's pods keep being rejected on two nodes. One node is enough for that, unless the reason is
-a lacking resource, a failed device plugin, node pressure or a shutdown. If these nodes are of NodePools, it may still
-get a node of another one.
+Pods without a controller count together in their namespace. DaemonSets avoid no node. A pod evicts nobody, and pauses
+before a new node (`rejecting_machines`), while its controller's pods keep being rejected on two nodes. One node is
+enough for that, unless the reason is a lacking resource, a failed device plugin, node pressure or a shutdown.
 """
 
-from collections.abc import Iterable, Iterator
-from itertools import chain
+from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -25,7 +23,6 @@ from dra_scheduling.model.crds.bind_faults import BindFault
 from dra_scheduling.model.metadata.later_controller import controller_in
 from dra_scheduling.model.pods import ADMISSION_ERROR, OUT_OF, Pod
 from dra_scheduling.state.cluster_clock import ClockReader, ClusterClock
-from dra_scheduling.state.node_sources import MachineSource
 from dra_scheduling.state.node_state import charge_of
 
 MOST_REJECTIONS = 3
@@ -56,11 +53,8 @@ class KubeletRejection(Value, frozen=True):
     concerned: tuple[Concerned, ...]
     kept_until: float = 0.0
     """The node is avoided at least until then, if it is avoided at all."""
-    source: MachineSource | None = None
-    is_new: bool = False
-    """Whether the node was launched for the pod."""
-    is_gone: bool = False
-    """Whether the node is gone, so that only its `source` still matters."""
+    name: str = ""
+    is_daemon: bool = False
 
 
 class Avoidance(NamedTuple):
@@ -81,17 +75,20 @@ class KubeletRejections(ClockReader):
         self._nodes_of: dict[Concerned, set[str]] = {}
         self._latest: dict[str, dict[Concerned, float]] = {}
         self._outdated: set[str] = set()
-        self._in_pools: dict[Concerned, dict[str, KubeletRejection]] = {}
-        """Those with a `source`, by controller and UID."""
+        self._since: dict[str, dict[Concerned, float]] = {}
+        """The first of the rejections for which a node is avoided."""
 
     def __bool__(self) -> bool:
-        return bool(self._by_node or self._in_pools)
+        return bool(self._by_node)
 
     def __iter__(self) -> Iterator[KubeletRejection]:
-        gone = (one for some in self._in_pools.values() for one in some.values() if one.is_gone)
-        return chain((one for some in self._by_node.values() for one in some.values()), gone)
+        return (one for some in self._by_node.values() for one in some.values())
 
-    def add(self, pod: Pod, source: MachineSource | None, *, is_new: bool) -> KubeletRejection:
+    def on(self, node: str) -> Mapping[str, KubeletRejection]:
+        """Return the rejections of a node, by UID."""
+        return self._by_node.get(node, {})
+
+    def add(self, pod: Pod) -> KubeletRejection:
         """Take note of a rejected pod, and return its entry. kubelet gives it a start time, but by the node's clock."""
         meta, status = pod.metadata, pod.status
         time = min(max(seconds_of(status.start_time), seconds_of(meta.creation_timestamp)), self.now)
@@ -101,7 +98,7 @@ class KubeletRejections(ClockReader):
             resources = (status.reason.removeprefix(OUT_OF),) if status.reason.startswith(OUT_OF) else ()
         concerned = _concerned(pod, resources)
         rejection = KubeletRejection(time, meta.uid, pod.spec.node_name, status.reason, meta.namespace, concerned)
-        self._put(replace(rejection, source=source, is_new=is_new))
+        self._put(replace(rejection, name=meta.name, is_daemon=charge_of(pod).is_daemon))
         return self._by_node[pod.spec.node_name][meta.uid]
 
     def keep_only(self, rejections: Iterable[KubeletRejection]) -> None:
@@ -109,7 +106,6 @@ class KubeletRejections(ClockReader):
         kept = list(rejections)
         self._outdated.update(self._by_node)
         self._by_node.clear()
-        self._in_pools.clear()
         for one in kept:
             self._put(one)
 
@@ -123,31 +119,15 @@ class KubeletRejections(ClockReader):
 
     def forget_node(self, name: str) -> None:
         """Give the next node of that name a fresh start."""
-        for one in self._by_node.pop(name, {}).values():
+        if self._by_node.pop(name, None):
             self._outdated.add(name)
-            self._put(replace(one, is_gone=True))
-
-    def sources(self, pod: Pod) -> list[tuple[float, MachineSource]]:
-        """Return when and where the controller's pods were rejected lately, by a new node or again and again."""
-        return [
-            (max(one.time for one in some), source)
-            for some in self._on_pool_nodes(pod)
-            if (source := some[0].source) and (len(some) >= MOST_REJECTIONS or any(one.is_new for one in some))
-        ]
-
-    def launched_in_vain(self, pod: Pod) -> Iterator[str]:
-        """Yield the nodes that were launched for the controller's pods, and kept rejecting them before this one."""
-        for some in self._on_pool_nodes(pod):
-            is_earlier = all(one.time // 1 <= seconds_of(pod.bound_at) and not one.is_gone for one in some)
-            if is_earlier and len(some) >= MOST_REJECTIONS and any(one.is_new for one in some):
-                yield some[0].node
 
     def latest(self, pod: Pod) -> dict[str, float]:
         """Return by node when it has last rejected a pod of the same controller, if that was lately."""
         self._update()
         if not self._latest or not controller_in(pod.metadata):
             return {}
-        (own,) = _concerned(pod, ())
+        own = fellows_of(pod)
         times = ((node, some[own]) for node, some in self._latest.items() if own in some)
         return {node: time for node, time in times if time + WINDOW_SECONDS > self.now}
 
@@ -162,13 +142,20 @@ class KubeletRejections(ClockReader):
 
     def is_suspect(self, pod: Pod) -> bool:
         """Whether the pod itself may be the cause. It would empty or buy one node after the other, and run on none."""
+        return bool(self) and self.suspect_since(fellows_of(pod)) is not None and not charge_of(pod).is_daemon
+
+    def suspect_since(self, own: Concerned) -> float | None:
+        """Return the first of the rejections that make a controller's pods suspect; None if they are not."""
         self._update()
-        if not self._nodes_of:
-            return False
-        (own,) = _concerned(pod, ())
-        found = [one for node in self._nodes_of.get(own, ()) if (one := self._avoided[node][own]).until > self.now]
-        is_of_one_node = len(found) <= 1 and all(one.reason.startswith(OF_NODES) for one in found)
-        return not (is_of_one_node or charge_of(pod).is_daemon)
+        nodes = [node for node in self._nodes_of.get(own, ()) if self._avoided[node][own].until > self.now]
+        if len(nodes) <= 1 and all(self._avoided[node][own].reason.startswith(OF_NODES) for node in nodes):
+            return None
+        return min(self._since[node][own] for node in nodes)
+
+    def avoiding(self) -> Iterator[Concerned]:
+        """Yield the controllers whose pods avoid a node, or did so lately."""
+        self._update()
+        return (one for one in self._nodes_of if not one.resource)
 
     def next_end(self) -> float | None:
         """Return when the first avoided node opens to some pods again."""
@@ -176,47 +163,42 @@ class KubeletRejections(ClockReader):
         ends = (one.until for some in self._avoided.values() for one in some.values())
         return min((end for end in ends if end > self.now), default=None)
 
-    def _on_pool_nodes(self, pod: Pod) -> Iterable[list[KubeletRejection]]:
-        """Return the recent rejections of the controller's pods for each node of a NodePool."""
-        if not self._in_pools or not controller_in(pod.metadata):
-            return ()
-        (own,) = _concerned(pod, ())
-        recent = (one for one in self._in_pools.get(own, {}).values() if one.time + WINDOW_SECONDS > self.now)
-        return grouped(((one.node, one.is_gone), one) for one in recent).values()
-
     def _put(self, rejection: KubeletRejection) -> None:
-        if not rejection.is_gone:
-            rejection = self._by_node.setdefault(rejection.node, {}).setdefault(rejection.uid, rejection)
-            self._outdated.add(rejection.node)
-        if rejection.source:
-            self._in_pools.setdefault(rejection.concerned[0], {})[rejection.uid] = rejection
+        self._by_node.setdefault(rejection.node, {}).setdefault(rejection.uid, rejection)
+        self._outdated.add(rejection.node)
 
     def _update(self) -> None:
         while self._outdated:
             node = self._outdated.pop()
+            self._since.pop(node, None)
             for concerned in self._avoided.pop(node, ()):
                 move_member(self._nodes_of, node, concerned, None)
             by_time = sorted(self._by_node.get(node, {}).values(), key=lambda one: (one.time, one.uid))
             exchange(self._latest, node, {one.concerned[0]: one.time for one in by_time} or None)
-            for concerned, avoidance in _avoidances(by_time):
+            for concerned, since, avoidance in _avoidances(by_time):
+                self._since.setdefault(node, {})[concerned] = since
                 self._avoided.setdefault(node, {})[concerned] = avoidance
                 move_member(self._nodes_of, node, None, concerned)
 
 
+def fellows_of(pod: Pod) -> Concerned:
+    """Return the pods of the same controller: by name, since a JobSet makes its Jobs anew. Or all without one."""
+    return Concerned(pod.metadata.namespace, controller_in(pod.metadata))
+
+
 def _concerned(pod: Pod, resources: Iterable[str]) -> tuple[Concerned, ...]:
-    """Controllers count by name, since a JobSet makes its Jobs anew. Pods without one count together."""
     namespace = pod.metadata.namespace
     of_resources = (Concerned(where, resource=name) for name in resources for where in dict.fromkeys((namespace, "")))
-    return Concerned(namespace, controller_in(pod.metadata)), *of_resources
+    return fellows_of(pod), *of_resources
 
 
 def _asked_by(pod: Pod) -> tuple[Concerned, ...]:
     return _concerned(pod, [name for name, amount in charge_of(pod).amounts.items() if amount])
 
 
-def _avoidances(by_time: Iterable[KubeletRejection]) -> Iterator[tuple[Concerned, Avoidance]]:
+def _avoidances(by_time: Iterable[KubeletRejection]) -> Iterator[tuple[Concerned, float, Avoidance]]:
     for concerned, some in grouped((each, one) for one in by_time for each in one.concerned).items():
         recent = [one for one in some if one.time >= some[-1].time - WINDOW_SECONDS]
         if len(recent) >= MOST_REJECTIONS and (concerned.namespace or len({one.namespace for one in recent}) > 1):
             last = recent[-1]
-            yield concerned, Avoidance(max(last.time + AVOID_SECONDS, last.kept_until), last.reason)
+            yield concerned, recent[0].time, Avoidance(max(last.time + AVOID_SECONDS, last.kept_until), last.reason)

@@ -39,7 +39,7 @@ def test_the_answers_after_any_changes_are_those_of_a_recount():
             last = {one.node: one for one in known if name in {one.job, one.controller} and not one.is_gone}
             assert set(binds.latest(name)) == set(last.values())
             closed = {one.source for one in known if name in {one.job, one.controller} and one.closed_until}
-            assert {source for _, source in binds.sources(name)} == closed
+            assert {source for _, source in binds.sources(name)} == closed - {None}
         ends = (end for one in known for end in (one.closed_until, one.buys_from, one.changes_pool_from))
         assert binds.next_end() == min((end for end in ends if end > clock.now), default=None)
         opening = {one for one in known if binds.is_closed(one) and one.closed_until <= clock.now + 60}

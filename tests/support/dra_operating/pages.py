@@ -77,6 +77,7 @@ def _wait_row(rule: WaitRule) -> str:
     if rule.seconds == math.inf:
         return f"| {rule.who} | {rule.what} | none | {rule.then} |"
     number, unit = (rule.seconds, "second") if rule.seconds % 60 else (rule.seconds / 60, "minute")
+    number, unit = (number, unit) if rule.seconds % 86_400 else (rule.seconds / 86_400, "day")
     deadline = f"{number:g} {unit}{'s' * (number != 1)} {rule.since}".strip()
     setting, event = (f" (`{name}`)" if name else "" for name in (rule.setting, rule.reason))
     return f"| {rule.who} | {rule.what} | {deadline}{setting} | {rule.then.removesuffix('.')}{event}. |"

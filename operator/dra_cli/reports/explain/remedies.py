@@ -25,12 +25,13 @@ from dra_scheduling.devices.device_criteria import SelectorText, device_criteria
 from dra_scheduling.devices.ledger import Holder, Source, holder_of, special_holder
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.node_selectors import Toleration
+from dra_scheduling.state.node_failures import BINDS_KEEP_FAILING, REJECTS_PODS
 
 REMEDIES = {
     "NodeBeingSetUp": "the node is initialized",
     "NodeAvoided": "the time is over, or the EvictionRecord of the gang is deleted",
-    "BindsKeepFailing": "the time is over; the pod's Events BindFailed say what has failed",
-    "NodeRejectsPods": "the time is over; the status of its failed pods says what kubelet lacks",
+    BINDS_KEEP_FAILING: "the time is over; the pod's Events BindFailed say what has failed",
+    REJECTS_PODS: "the time is over; the status of its failed pods says what kubelet lacks",
     "YieldingToScheduler": "the other scheduler has bound or refused its pods",
     "NodeHeldForGang": "the gang has started or the pod has a higher priority; or the replaced node is deleted",
     "NodeReserved": "the reserving job has started, or the pod ends in time or has a higher priority in its queue",

@@ -1,6 +1,7 @@
 """Opens the nodes again that pods avoid after failures there, and forgets old failures."""
 
 from collections.abc import Iterable, Mapping
+from typing import NamedTuple
 
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
@@ -9,46 +10,49 @@ from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.state.failed_binds import PATIENCE_SECONDS, REMEMBERED_SECONDS, FailedBind
 from dra_scheduling.state.kubelet_rejections import AVOID_SECONDS, WINDOW_SECONDS, KubeletRejection
 from dra_scheduling.state.node_failures import NodeDoubt
+from dra_scheduling.state.node_sources import SourceDoubt
+from dra_scheduling.state.rejecting_machines import RejectingMachine
+
+
+class KnownFailures(NamedTuple):
+    """What time ends, by its names in the loop's state."""
+
+    rejections: tuple[KubeletRejection, ...]
+    failed_binds: tuple[FailedBind, ...]
+    rejecting_machines: tuple[RejectingMachine, ...]
+    source_doubts: tuple[SourceDoubt, ...]
 
 
 class FailureExpiry(LoopPart):
     """The timer of the cluster's `failures`. It comes before the part that sets the clock."""
 
-    def __init__(
-        self,
-        cluster: Cluster,
-        rejections: Iterable[KubeletRejection],
-        binds: Iterable[FailedBind],
-        doubts: Iterable[NodeDoubt],
-        time: float | None,
-    ) -> None:
+    def __init__(self, cluster: Cluster, known: KnownFailures, doubts: Iterable[NodeDoubt], time: float | None) -> None:
         self._cluster, self._failures, self._next_sweep = cluster, cluster.failures, 0.0
         self._failures.doubts = {one.node: one for one in doubts}
         if time is not None:
             cluster.clock.now = time
-            self._keep_only(rejections, binds)
+            self._keep_only(known)
 
     def saved(self) -> Mapping[str, object]:
         """Return the failures that still count, since their pods may be gone."""
-        now, binds = self._cluster.clock.now, tuple(self._failures.binds)
-        recent = tuple(sorted(self._recent(now), key=lambda one: one.uid))
+        now = self._cluster.clock.now
+        known = self._recent(now)
         return {
-            "rejections": recent,
-            "failed_binds": binds,
+            **known._replace(rejections=tuple(sorted(known.rejections, key=lambda one: one.uid)))._asdict(),
             "node_doubts": tuple(one for _, one in sorted(self._failures.doubts.items())),
-            "rejections_time": now if recent or binds else None,
+            "rejections_time": now if any(known) else None,
         }
 
     def advance(self, now: float) -> ClusterEvent | None:
         """Let time pass, and wake pods if a node has opened."""
-        if not self._failures.has_any:
+        if not (self._failures.has_any or self._failures.source_doubts):
             return None
         if self.is_due(now):
             self._keep_closed(now)
         has_opened = self.is_due(now)
         if self._next_sweep <= now:
             self._next_sweep = now + AVOID_SECONDS
-            self._keep_only(self._recent(now), self._failures.binds)
+            self._keep_only(self._recent(now))
             # A rejected pod can outlast its node.
             for node in self._failures.doubts.keys() - self._cluster.nodes.keys():
                 del self._failures.doubts[node]
@@ -85,10 +89,14 @@ class FailureExpiry(LoopPart):
             cluster.placements.promise_of(one.metadata.uid) or nominated_nodeclaim(cluster, one) for one in waiting
         )
 
-    def _keep_only(self, rejections: Iterable[KubeletRejection], binds: Iterable[FailedBind]) -> None:
-        self._failures.rejections.keep_only(rejections)
-        self._failures.binds.keep_only(binds)
+    def _keep_only(self, known: KnownFailures) -> None:
+        self._failures.rejections.keep_only(known.rejections)
+        self._failures.binds.keep_only(known.failed_binds)
+        self._failures.machines.keep_only(known.rejecting_machines)
+        self._failures.source_doubts.keep_only(known.source_doubts)
         self._failures.recount()
 
-    def _recent(self, now: float) -> Iterable[KubeletRejection]:
-        return (one for one in self._failures.rejections if one.time + WINDOW_SECONDS + AVOID_SECONDS > now)
+    def _recent(self, now: float) -> KnownFailures:
+        failures = self._failures
+        rejections = tuple(one for one in failures.rejections if one.time + WINDOW_SECONDS + AVOID_SECONDS > now)
+        return KnownFailures(rejections, tuple(failures.binds), tuple(failures.machines), tuple(failures.source_doubts))

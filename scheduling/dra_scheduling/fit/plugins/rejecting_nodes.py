@@ -7,6 +7,7 @@ from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
 from dra_scheduling.model.crds.bind_faults import KEEP_FAILING
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.kubelet_rejections import Avoidance
+from dra_scheduling.state.node_failures import BINDS_KEEP_FAILING, REJECTS_PODS
 from dra_scheduling.state.unstarted_pods import NOT_STARTED
 
 
@@ -33,8 +34,8 @@ class RejectingNodes(Rule[dict[str, Refusal]]):
 def _refusal(avoidance: Avoidance) -> Refusal:
     next_try = f", next try at {time_of(avoidance.until)}"
     if avoidance.fault is not None:
-        return refused("BindsKeepFailing", f"{KEEP_FAILING} ({avoidance.fault})", next_try)
+        return refused(BINDS_KEEP_FAILING, f"{KEEP_FAILING} ({avoidance.fault})", next_try)
     if avoidance.reason == NOT_STARTED:
-        return refused("NodeRejectsPods", "kubelet did not start a pod of its controller", next_try)
+        return refused(REJECTS_PODS, "kubelet did not start a pod of its controller", next_try)
     reason = f" ({avoidance.reason})" if avoidance.reason else ""
-    return refused("NodeRejectsPods", f"kubelet keeps rejecting pods{reason}", next_try)
+    return refused(REJECTS_PODS, f"kubelet keeps rejecting pods{reason}", next_try)

@@ -158,6 +158,8 @@ class GangPlan:
         """The first member of this attempt that was refused after others had a host."""
         self._has_met_limit = False
         self._cluster, self._hosts, self._place, self._job, self._pods = cluster, hosts, place, job, pods
+        self._aways = {asked.away for asked in pods if asked.away}
+        """Rejections count by controller, and a leader has another one than its workers."""
         self._journal, self._domains = cluster.journal, GangDomains(cluster, hosts)
         self._counts: Counter[str] = cluster.jobs.counts(job)
         leaf_of = partial(cluster.jobs.leaf_of, job)
@@ -252,8 +254,10 @@ class GangPlan:
 
     def _risk(self, host: PlannedNode) -> int:
         """Return how many ways around the gang's earlier failures were given up for a new host."""
-        away = self._pods[0].away
-        return next((rank for rank, step in enumerate(away) if host.requirements.is_within((step,))), len(away))
+        return sum(
+            next((rank for rank, step in enumerate(away) if host.requirements.is_within((step,))), len(away))
+            for away in self._aways
+        )
 
     def _fill(self, group: MemberGroup, where: Confinement) -> bool:
         children: Sequence[MemberGroup] = group.children
