@@ -4,11 +4,13 @@ from unittest.mock import patch
 
 import pytest
 
-from dra_histories.checker.events import Acted
+from dra_histories.checker.events import Acted, Bound
 from dra_histories.plans import Step, Wish
-from dra_soak.cluster_objects import MACHINE, MACHINE_GPUS
+from dra_scheduling.waits import WaitKind
+from dra_soak.cluster_objects import MACHINE, MACHINE_GPUS, node_pool
 from dra_soak.defects.defect_plans import (
     FEW_GPUS,
+    FIRST_BAD_POOLS,
     FIRST_DEFECTS,
     FOREIGN_TAINT,
     LOSES_POOL,
@@ -25,6 +27,7 @@ from dra_soak.play import play
 
 NO_GPUS, REFUSING_NODE, REBOOT, DEAD_MACHINE, ROOM_IN_VAIN = (FIRST_DEFECTS + one for one in (333, 478, 426, 50, 43))
 UNPREPARED_CLAIMS = FIRST_DEFECTS + 1
+DENYING_POOL, REJECTING_POOL, ONLY_THE_BAD_POOL = (FIRST_BAD_POOLS + one for one in (1, 7, 35))
 
 
 def machines_in_two_steps() -> SoakPlan:
@@ -52,6 +55,9 @@ def plan_of(seed: int | None) -> SoakPlan:
         (ROOM_IN_VAIN, "denies Bindings"),
         (UNPREPARED_CLAIMS, "prepares no claims"),
         (None, TWO_STEPS),
+        (DENYING_POOL, "denies Bindings"),
+        (REJECTING_POOL, "rejects pods"),
+        (ONLY_THE_BAD_POOL, "denies Bindings"),
     ],
 )
 def test_the_invariants_hold(seed: int | None, defect: str) -> None:
@@ -69,6 +75,8 @@ def test_the_invariants_hold(seed: int | None, defect: str) -> None:
         ("no-deadline", NO_GPUS, "paid", "has run no pod"),
         ("kept-dead", DEAD_MACHINE, "paid", "has run no pod"),
         ("same-node", REFUSING_NODE, "blocked", "gang0 has waited"),
+        ("same-pool", DENYING_POOL, "blocked", "gang1 has waited"),
+        ("same-pool", REJECTING_POOL, "blocked", "gang0 has waited"),
         ("false-room", ROOM_IN_VAIN, "blocked", "job2 has waited"),
         ("restored-taint", NO_GPUS, "paid", "is sound, and is given up"),
         ("never-started", UNPREPARED_CLAIMS, "blocked", "has waited"),
@@ -97,6 +105,34 @@ def test_machines_that_refuse_their_pod_are_given_up_with_a_doubling_pause(kind:
     # Missing devices are counted at once, so their pause is over when the machine goes.
     pauses = (0, 0) if kind == FEW_GPUS else (300, 600)
     assert (second - first, third - second) == pytest.approx([1000 + pause for pause in pauses], abs=100)
+
+
+@pytest.mark.sampled(every=4)
+@pytest.mark.parametrize("has_dra", [True, False])
+@pytest.mark.parametrize(("gpus", "purchases"), [(1, 1), (MACHINE_GPUS, 2)])
+def test_a_kept_machine_with_too_few_gpus_serves_the_next_pod_or_makes_way(
+    gpus: int, purchases: int, *, has_dra: bool
+) -> None:
+    wishes = Wish("first", "Pod", gpus=MACHINE_GPUS), Wish("next", "Pod", gpus=gpus)
+    steps = Step(20, "submit", "first"), Step(120, "cancel", "first"), Step(1200, "submit", "next")
+    defects, settings = DefectPlan(machines=(Defect(FEW_GPUS),), has_dra=has_dra), (("DRA_LEASE_SECONDS", "90"),)
+    plan = SoakPlan(FIRST_DEFECTS, (), (), wishes, steps, machines=1, settings=settings, defects=defects)
+
+    with patch("dra_soak.outside.node_pool", pool_that_keeps_nodes):
+        outcome = play(plan)
+
+    assert outcome.violation is None
+    history = outcome.history
+    started = next(time for time, event in history if isinstance(event, Bound) and event.pod.startswith("next"))
+    assert started < min(times_of("mend", history))
+    assert started < 1200 + WaitKind.EMPTY_BAD_NODE.seconds + 200
+    assert sum(time < started for time in times_of("buy", history)) == purchases
+
+
+def pool_that_keeps_nodes(*arguments, **named) -> dict:
+    pool = node_pool(*arguments, **named)
+    pool["spec"]["disruption"]["consolidateAfter"] = "Never"
+    return pool
 
 
 def with_unprepared_machines(wish: Wish, defects: DefectPlan, limit: int) -> SoakPlan:

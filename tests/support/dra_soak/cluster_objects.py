@@ -5,6 +5,9 @@ from dra_histories.manifests import DRIVER, GPU, PRODUCT, RACK, RESOURCES, manif
 
 FABRIC, FABRIC_DEVICES = "fabric.example.com", 2
 POOL, MACHINE_GPUS, MACHINE_RACK, MACHINE_ZONE = "pool", 4, 9, "zone-a"
+BAD_POOL = f"{POOL}-bad"
+"""The names of its machines, too, begin with `POOL`."""
+CONSOLIDATE_AFTER = "30s"
 EDITION = "example.com/edition"
 MACHINE = NodeSet(POOL, MACHINE_GPUS, has_dra=True, rack=MACHINE_RACK, model="h100")
 MACHINE_SIZE = {"cpu": "64", "memory": "256Gi"}
@@ -78,7 +81,14 @@ def node_pool(
     }
     template["spec"] |= {"terminationGracePeriod": f"{grace}s"} if grace else {}
     template["spec"] |= {"startupTaints": [STARTUP_TAINT]} if has_startup_taint else {}
-    disruption = {"consolidationPolicy": "WhenEmptyOrUnderutilized", "consolidateAfter": "30s"}
+    disruption = {"consolidationPolicy": "WhenEmptyOrUnderutilized", "consolidateAfter": CONSOLIDATE_AFTER}
     spec = {"template": template, "limits": {"nodes": str(machines)}}
     spec["disruption"] = disruption | {"budgets": [{"nodes": "100%"}]}
     return manifest("karpenter.sh/v1", "NodePool", POOL, spec=spec)
+
+
+def preferred_pool(like: dict, machines: int, consolidate_after: str) -> dict:
+    """Return `BAD_POOL`, which makes the same nodes as the other NodePool and comes before it."""
+    disruption = like["spec"]["disruption"] | {"consolidateAfter": consolidate_after}
+    spec = like["spec"] | {"weight": 10, "limits": {"nodes": str(machines)}, "disruption": disruption}
+    return manifest("karpenter.sh/v1", "NodePool", BAD_POOL, spec=spec)

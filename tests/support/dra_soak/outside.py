@@ -13,11 +13,12 @@ from dra_histories.plans import TRAIN, Step, Wish
 from dra_histories.play import Outside
 from dra_soak.chores.administrator import empty_node, patch_queue
 from dra_soak.chores.chore_plans import CHEAPEN, EDIT_POOL, EMPTY_NODE, PATCHES
-from dra_soak.cluster_objects import MACHINE_GPUS, cloud_type, instance_type, node_pool
+from dra_soak.cluster_objects import MACHINE_GPUS, cloud_type, instance_type, node_pool, preferred_pool
 from dra_soak.kueue_jobs import KueueJobs
 from dra_soak.plans import SoakPlan
 from dra_soak.storage.soak_storage import SoakStorage
 from dra_soak.storage.storage_plans import PROVISIONER_VERBS
+from dra_soak.stored import machine_limit
 from dra_soak.world import SoakWorld
 
 NEVER = "kwok.dra-scheduler.dev/never"
@@ -37,7 +38,9 @@ class SoakOutside(Outside):
         if plan.machines and (defects := plan.defects):
             world.machine = world.machine._replace(has_dra=defects.has_dra)
             world.save(cloud_type(has_dra=defects.has_dra, has_conditions=defects.machines_have_conditions))
-            world.save(node_pool(plan.machines, has_startup_taint=defects.agent_seconds is not None))
+            world.save(pool := node_pool(plan.machines, has_startup_taint=defects.agent_seconds is not None))
+            if bad := defects.bad_pool:
+                world.save(preferred_pool(pool, bad.machines, bad.consolidate_after))
         elif plan.machines:
             world.save(instance_type(plan.storage and plan.storage.limits))
             world.save(node_pool(plan.machines))
@@ -127,7 +130,7 @@ class SoakOutside(Outside):
 
     @property
     def _gpus(self) -> int:
-        return sum(one.gpus for one in self._nodes.values()) + self._machines * MACHINE_GPUS
+        return sum(one.gpus for one in self._nodes.values()) + machine_limit(self._world.stored) * MACHINE_GPUS
 
     def fill(self) -> None:
         """Ask for every GPU. One that is taken only in the operator's memory leaves a pod waiting beside room."""

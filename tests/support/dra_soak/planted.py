@@ -31,7 +31,7 @@ from dra_scheduling.nodeclaims.lifecycle import SetupDeadline
 from dra_scheduling.state.stored_holds import StoredHolds
 from dra_scheduling.volumes.node_volumes import NodeVolumes
 from dra_soak.chores.chore_plans import FIRST_CHORES
-from dra_soak.defects.defect_plans import FIRST_DEFECTS
+from dra_soak.defects.defect_plans import FIRST_BAD_POOLS, FIRST_DEFECTS
 from dra_soak.plans import FIRST_AUTOSCALED, FIRST_FULL, FIRST_MEASURED, FIRST_MIXED, FIRST_WITH_GUESTS
 
 _WRITE_HOLDS = HoldWriter._replace
@@ -395,6 +395,9 @@ PLANTED = {
     ),
     "same-node": Plant(
         "a failed bind is not held against its node", {f"{_FAILURES}.add_bind": _nothing}, FIRST_DEFECTS
+    ),
+    "same-pool": Plant(
+        "a failure is not held against its NodePool", {f"{_FAILURES}.failed_sources": lambda *_: ()}, FIRST_BAD_POOLS
     ),
     "restored-taint": Plant(
         "a startup taint is put back in spite of the label", {f"{_LIFECYCLE}.DO_NOT_SYNC_TAINTS": "x"}, FIRST_DEFECTS

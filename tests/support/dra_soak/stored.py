@@ -2,16 +2,18 @@
 
 import json
 import time
-from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from dra_apiserver.object_store import StoredChange, key_of, with_metadata
 from dra_apiserver.served_kinds import custom_kind
 from dra_apiserver.server import MemoryServer
+from dra_soak.cluster_objects import POOL
 from dra_soak.kubelet import claim_names, is_finished
 
 JSON, MERGE_PATCH = "application/json", "application/merge-patch+json"
 STRATEGIC_PATCH = "application/strategic-merge-patch+json"
+POOL_LABEL = "karpenter.sh/nodepool"
 SPECIAL = "resource.kubernetes.io/extended-resource-claim"
 CLAIM, VOLUME = "PersistentVolumeClaim", "PersistentVolume"
 WORKLOAD_KINDS = {
@@ -139,8 +141,19 @@ def is_launched(claim: dict) -> bool:
     return "dra-scheduler.dev/instance" in claim["metadata"].get("finalizers", ())
 
 
+def pool_limits(stored: Stored) -> dict[str, int]:
+    return {name: int(one["spec"]["limits"]["nodes"]) for (_, name), one in stored.of("NodePool").items()}
+
+
 def machine_limit(stored: Stored) -> int:
-    return sum(int(one["spec"]["limits"]["nodes"]) for one in stored.of("NodePool").values())
+    return sum(pool_limits(stored).values())
+
+
+def exceeds_a_limit(stored: Stored, claims: Iterable[dict]) -> bool:
+    """Whether some NodePool has more of these NodeClaims than it may."""
+    limits = pool_limits(stored)
+    counts = Counter(one["metadata"].get("labels", {}).get(POOL_LABEL, POOL) for one in claims)
+    return any(count > limits.get(pool, 0) for pool, count in counts.items())
 
 
 def devices_of(claim: dict) -> list[tuple[str, str, str]]:

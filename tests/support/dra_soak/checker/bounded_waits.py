@@ -1,6 +1,6 @@
 """While a sound node exists or can be bought, a pod starts within a bounded time, and no machine is paid for nothing.
 
-The judge knows which nodes the plan has made bad. It knows no deadline, back-off or preference of the product.
+The judge knows which nodes and NodePools are bad. It knows no deadline, back-off or preference of the product.
 """
 
 from collections import Counter
@@ -12,7 +12,7 @@ from dra_soak.checker.trouble import Trouble
 from dra_soak.cluster_objects import MACHINE_GPUS
 from dra_soak.defects.cloud import PaidMachine, SoakCloud
 from dra_soak.defects.hardware import SoakHardware
-from dra_soak.stored import machine_limit
+from dra_soak.stored import pool_limits
 
 BLOCKED, PAID = "blocked", "paid"
 START_SECONDS = 3600.0
@@ -95,7 +95,9 @@ class BoundedWaits:
         for pod in world.pods.values():
             if pod.node in free and (pod.made.workload != wish.name or self._runs(pod)):
                 free[pod.node] -= pod.made.gpus
-        for_sale = machine_limit(world.stored) - sum(name in free or name in used for name in machines)
+        sound = {name: most for name, most in pool_limits(world.stored).items() if name not in self._hardware.bad_pools}
+        taken = sum(name in free or name in used for name, one in machines.items() if one.pool in sound)
+        for_sale = sum(sound.values()) - taken
         room = [*free.values(), *[MACHINE_GPUS] * for_sale]
         places = sum(one // wish.gpus for one in room) if wish.gpus else missing * len(room)
         return places >= (missing if wish.kind == "Gang" else 1)

@@ -12,7 +12,7 @@ from dra_soak.checker.records import RESERVATIONS, all_holds, workload_of
 from dra_soak.checker.volumes import can_mount
 from dra_soak.cluster_objects import FABRIC, FABRIC_DEVICES, MACHINE
 from dra_soak.storage.storage_plans import StoragePlan
-from dra_soak.stored import SPECIAL, Stored, devices_of, live_machines, machine_limit
+from dra_soak.stored import SPECIAL, Stored, devices_of, exceeds_a_limit, live_machines, machine_limit
 
 Faults = Iterator[tuple[str, str]]
 
@@ -21,7 +21,7 @@ def loose_ends(stored: Stored, books: Books, awaits_launch: Callable[[Gang], boo
     """Yield each leak, excess and gang in part. The sentence stays the same while its cause lasts."""
     for leaks in (_claims(stored), _holds(stored, books), _machines(stored, books), _terminating(stored)):
         yield from (("leak", text) for text in leaks)
-    if len(live_machines(stored)) > machine_limit(stored):
+    if exceeds_a_limit(stored, live_machines(stored).values()):
         yield "limit", "the NodePool stays over its limit"
     for gang in books.gangs.values():
         # A budget or its own back-off may forbid to evict the rest. `idle_jobs` judges a gang that is never stale.

@@ -21,11 +21,11 @@ from dra_soak.stored import (
     Stored,
     decision_of,
     devices_of,
+    exceeds_a_limit,
     is_being_deleted,
     is_binding,
     is_launched,
     live_machines,
-    machine_limit,
 )
 
 Faults = Iterator[tuple[str, str]]
@@ -196,7 +196,7 @@ class Safety:
             self._counts["machines"] += 1
             alive = live_machines(self._stored)
             replaced = {name for one in alive.values() for name in _replaced_by(one)}
-            if sum(is_launched(alive[name]) for name in alive.keys() - replaced) > machine_limit(self._stored):
+            if exceeds_a_limit(self._stored, filter(is_launched, map(alive.get, alive.keys() - replaced))):
                 yield "limit", f"{new['metadata']['name']} takes the NodePool over its limit"
         elif is_being_deleted(old, new) and not self._stored.is_ours:
             node, reason = old["metadata"]["name"], decision_of(old).get("reason")

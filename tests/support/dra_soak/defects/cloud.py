@@ -7,7 +7,15 @@ from itertools import chain, repeat
 from dra_histories.checker import events as ev
 from dra_histories.manifests import DRIVER, GPU, RESOURCES, UNREACHABLE, manifest, node_objects, reference
 from dra_operator.providers import MachineOrder, MachineProvider, ProviderMachine
-from dra_soak.cluster_objects import BINDING_CONDITIONS, CLOUD, MACHINE, MACHINE_GPUS, MACHINE_SIZE, STARTUP_TAINT
+from dra_soak.cluster_objects import (
+    BINDING_CONDITIONS,
+    CLOUD,
+    CONSOLIDATE_AFTER,
+    MACHINE,
+    MACHINE_GPUS,
+    MACHINE_SIZE,
+    STARTUP_TAINT,
+)
 from dra_soak.defects.defect_plans import (
     DIES,
     FEW_GPUS,
@@ -25,6 +33,7 @@ from dra_soak.defects.defect_plans import (
     DefectPlan,
 )
 from dra_soak.defects.hardware import KUBELET, SoakHardware
+from dra_soak.stored import POOL_LABEL
 from dra_soak.world import SoakWorld
 
 DRIVER_SECONDS = 15
@@ -42,6 +51,7 @@ class PaidMachine:
     name: str
     claim_uid: str
     labels: dict[str, str]
+    pool: str
 
     @property
     def shown(self) -> ProviderMachine:
@@ -64,9 +74,11 @@ class SoakCloud(MachineProvider):
     async def create(self, order: MachineOrder) -> ProviderMachine:
         if order.name not in self.machines:
             labels = {key: order.claim.metadata.labels[key] for key in CLOUD_LABELS}
-            machine = self.machines[order.name] = PaidMachine(order.name, order.claim_uid, labels)
+            pool = order.claim.metadata.labels[POOL_LABEL]
+            machine = self.machines[order.name] = PaidMachine(order.name, order.claim_uid, labels, pool)
             self._world.note(ev.Acted("buy", order.name))
-            self._hardware.add(order.name, defect := next(self._coming))
+            defect = self._hardware.bad_pools.get(pool) or next(self._coming)
+            self._hardware.add(order.name, defect, pool)
             if defect.kind != NEVER_JOINS:
                 self._after(self._plan.boot_seconds, self._boot, machine, defect)
         return self.machines[order.name].shown
@@ -94,6 +106,10 @@ class SoakCloud(MachineProvider):
             self._end_rule(machine)
             self._after(0, self._offer, machine, MACHINE_GPUS)
         self._hardware.mend()
+        # The end of a seed expects every empty machine to go soon.
+        for pool in [*self._world.stored.of("NodePool").values()]:
+            if pool["spec"]["disruption"]["consolidateAfter"] != CONSOLIDATE_AFTER:
+                self._world.stored.patch(pool, {"spec": {"disruption": {"consolidateAfter": CONSOLIDATE_AFTER}}})
 
     def _after(self, seconds: float, action: Callable, machine: PaidMachine, *arguments) -> None:
         def act() -> None:

@@ -12,6 +12,7 @@ from dra_histories.plans import Plan, Step, Wish
 from dra_soak.cluster_objects import MACHINE, MACHINE_GPUS
 
 FIRST_DEFECTS = 80_000_000
+FIRST_BAD_POOLS = 85_000_000
 NEVER_JOINS, NO_GPUS, KEEPS_TAINT, DIES = "never joins", "offers no GPUs", "keeps its taint", "dies"
 """Of machines. One dies so many seconds after it has joined."""
 FOREIGN_TAINT, FEW_GPUS = "has a foreign taint", "offers one GPU"
@@ -38,6 +39,14 @@ class Defect(NamedTuple):
         return self.kind not in {"", *SLOW}
 
 
+class BadPool(NamedTuple):
+    """A second NodePool, which weighs more, and all of whose machines have a defect. `machines` is its limit."""
+
+    defect: Defect
+    machines: int
+    consolidate_after: str
+
+
 class DefectPlan(NamedTuple):
     nodes: tuple[tuple[str, Defect], ...] = ()
     machines: tuple[Defect, ...] = ()
@@ -53,10 +62,13 @@ class DefectPlan(NamedTuple):
     with_conditions: tuple[str, ...] = ()
     """The nodes whose GPUs have binding conditions."""
     machines_have_conditions: bool = False
+    bad_pool: BadPool | None = None
 
 
 def defect_plan(seed: int) -> tuple[Plan, DefectPlan]:
     dice = Random(f"defects {seed}")
+    if seed >= FIRST_BAD_POOLS:
+        return _with_bad_pool(dice)
     if seed % 20 == 1:
         return _with_unprepared_node(dice)
     # Every third seed has its bad node among those that are there from the start.
@@ -80,6 +92,22 @@ def defect_plan(seed: int) -> tuple[Plan, DefectPlan]:
     if Defect(ODD_MODEL) in defects.machines:
         nodes = [node._replace(model=MACHINE.model) for node in nodes]
         wishes = [wish._replace(model=MACHINE.model, has_claims=dra == 1) if wish.gpus else wish for wish in wishes]
+    return Plan(tuple(nodes), (), tuple(wishes), tuple(steps), machines=machines), defects
+
+
+def _with_bad_pool(dice: Random) -> tuple[Plan, DefectPlan]:
+    """Return work for the sound NodePool. The bad one is mostly larger, so that its limit is no way out."""
+    dra, machines = dice.choice([0, 1, 1]), dice.choice([1, 2, 3])
+    nodes = [NodeSet("n0", MACHINE_GPUS, bool(dra))] * (dice.random() < 0.25)
+    defect = Defect(dice.choice([DENIES, ERRS, REJECTS, REJECTS]))
+    defects = DefectPlan(
+        has_dra=bool(dra),
+        boot_seconds=dice.choice([5, 30, 200]),
+        # The longer one outlasts the pause between the tries of a pod.
+        bad_pool=BadPool(defect, machines + dice.choice([0, 2, 2, 4]), dice.choice(["30s", "20m"])),
+    )
+    wishes = [*_work(dice, MACHINE_GPUS * (len(nodes) + machines), has_dra=bool(dra))]
+    steps = sorted(_lives(dice, wishes), key=lambda one: one.time)
     return Plan(tuple(nodes), (), tuple(wishes), tuple(steps), machines=machines), defects
 
 

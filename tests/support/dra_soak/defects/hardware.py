@@ -5,7 +5,7 @@ from http import HTTPStatus
 
 from dra_histories.checker import events as ev
 from dra_histories.manifests import DRIVER
-from dra_soak.cluster_objects import BINDING_CONDITIONS
+from dra_soak.cluster_objects import BAD_POOL, BINDING_CONDITIONS
 from dra_soak.defects.defect_plans import DENIES, ERRS, FAILS_DEVICES, REJECTS, SILENT, UNPREPARED, Defect, DefectPlan
 from dra_soak.network import Network
 from dra_soak.stored import devices_of
@@ -26,7 +26,9 @@ class SoakHardware:
     def __init__(self, world: SoakWorld, network: Network, plan: DefectPlan, counts: Counter) -> None:
         self._world, self._plan, self._counts = world, plan, counts
         self.defects: dict[str, Defect] = {}
-        self.bad_so_far = 0
+        self.bad_pools = {BAD_POOL: plan.bad_pool.defect} if plan.bad_pool else {}
+        self.bad_so_far = len(self.bad_pools)
+        """A NodePool counts once. Otherwise each machine that is bought in vain would excuse the next."""
         for name, defect in plan.nodes:
             self.add(name, defect)
         network.refusal_of = lambda node: STATUS_CODES.get(self._kind(node))
@@ -35,9 +37,9 @@ class SoakHardware:
         world.webhooks += self._with_conditions, _with_kubelet_version
         world.stored.listen("ResourceClaim", self._claim_changed)
 
-    def add(self, name: str, defect: Defect) -> None:
+    def add(self, name: str, defect: Defect, pool: str = "") -> None:
         self.defects[name] = defect
-        self.bad_so_far += defect.is_bad
+        self.bad_so_far += defect.is_bad and pool not in self.bad_pools
         if defect.kind:
             self._counts[f"defect: {defect.kind}"] += 1
             self._world.note(ev.Acted(name, defect.kind))
@@ -45,6 +47,7 @@ class SoakHardware:
     def mend(self) -> None:
         """Let every node be sound. A driver that was silent answers what it has been asked."""
         self.defects.clear()
+        self.bad_pools.clear()
         for claim in self._world.stored.of("ResourceClaim").values():
             if not claim.get("status", {}).get("devices"):
                 self._claim_changed(None, claim)
