@@ -657,9 +657,17 @@ class Aftermath:
         leaf, bound = self._table.tree.leaf(queue), self._table.deserved
         return bool(name := self._excess(leaf, demand, bound)) and self._room(leaf, name, bound) >= 0
 
-    def exceeds_share(self, queue: str, demand: Amounts) -> bool:
-        """Whether the demand takes the queue above what it is entitled to, so that another one could reclaim."""
-        return bool(self._excess(self._table.tree.leaf(queue), demand, self._table.entitled))
+    def exceeds_share(self, queue: str, demand: Amounts, optional: Amounts = NO_AMOUNTS) -> bool:
+        """Whether the demand takes the queue above what it is entitled to, so that another one could reclaim.
+
+        With `optional` models, each with the least that it would add, a yes holds for every mix of these.
+        """
+        leaf, bound = self._table.tree.leaf(queue), self._table.entitled
+        for model, least in optional.items():
+            # No mix is better than one that uses up the room of each model.
+            if (room := self._room(leaf, model, bound)) >= max(least, demand.get(model, 0), 1):
+                demand = {**demand, model: room}
+        return bool(self._excess(leaf, demand, bound))
 
     def soon_reclaimed(self, leaf: str, demand: Amounts) -> str:
         """Return a scarce resource in which the demand `exceeds_share`, while another queue lacks its fair share."""

@@ -110,18 +110,17 @@ class CombinedRights(Reclaim):
 
     def exceeds_share(self, units: Sequence[Unit]) -> bool:
         """Whether the job takes its queue further above its fair share than these victims take it back."""
-        return self._exceeds_share([self._reclaimer.demand], occupants_of(units))
+        return self._exceeds_share(occupants_of(units), NO_AMOUNTS)
 
     def exceeds_share_anywhere(self, victims: Iterable[Occupant]) -> bool:
-        """Whether it `exceeds_share` with whichever models it gets. Of a gang that may mix them, that is not known."""
-        demand, optional = self._reclaimer.demand, self._reclaimer.optional
-        demands = [demand, *(plus(demand, {model: amount}) for model, amount in optional.items())]
-        return not (optional and self._demanding[1:]) and self._exceeds_share(demands, victims)
+        """Whether it `exceeds_share` with whichever models it gets."""
+        return self._exceeds_share(victims, self._reclaimer.optional)
 
-    def _exceeds_share(self, demands: Iterable[Amounts], victims: Iterable[Occupant]) -> bool:
-        queue, shares = self._job.queue, Aftermath(self._table)
+    def _exceeds_share(self, victims: Iterable[Occupant], optional: Amounts) -> bool:
+        queue = self._job.queue
         freed = self._freed(queue, list(dict.fromkeys(victims)))
-        return all(shares.exceeds_share(queue, growth(demand, freed)) for demand in demands)
+        least = {model: amount - freed.get(model, 0) for model, amount in optional.items()}
+        return Aftermath(self._table).exceeds_share(queue, growth(self._reclaimer.demand, freed), least)
 
     def makes_up_for_guess(self, units: Sequence[Unit]) -> bool:
         """Whether the queue's share calls for victims of its own, while a part of what it uses is only guessed."""

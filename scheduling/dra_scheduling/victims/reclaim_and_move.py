@@ -10,6 +10,7 @@ from itertools import chain
 from math import inf
 from typing import Self
 
+from dra_scheduling.allocation.search_budget import never
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.crds.bindrequests import RECLAIM
 from dra_scheduling.state.assignments import Assignment
@@ -20,6 +21,7 @@ from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttribut
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim
 from dra_scheduling.victims.rights import Rights, SearchLimits
+from dra_scheduling.victims.search.move_targets import MoveTargets
 
 
 class ReclaimAndMove(Rights):
@@ -29,8 +31,12 @@ class ReclaimAndMove(Rights):
     title = "reclaim with consolidation"
     has_moves = True
 
-    def __init__(self, occupants: Occupants, preemptor: Preemptor, reclaim: Reclaim) -> None:
+    def __init__(
+        self, occupants: Occupants, preemptor: Preemptor, reclaim: Reclaim, check: Callable[[], object] = never
+    ) -> None:
+        """`check` is called between the steps of long loops, and may raise to end the search."""
         self.reclaim, self._move = reclaim, Consolidate(occupants, preemptor)
+        self.targets = MoveTargets(occupants, reclaim, self._move, check)
         self.moved: Collection[str] | None = None
         """The UIDs of the pods that move, once that is settled."""
         self._stays_next: dict[frozenset[Occupant], bool] = {}
@@ -45,9 +51,14 @@ class ReclaimAndMove(Rights):
             return False
         return self._move.has_enough_with(pod for kind in kinds for pod in having((kind,)))
 
-    def has_enough(self, check: Callable[[], object]) -> bool:
+    def has_enough(self) -> bool:
         """Whether they may be enough if only those count that could really go. This can read every borrower."""
-        return self._move.has_enough_with(self.reclaim.possible_victims(check))
+        return self._move.has_enough_with(self.reclaim.possible_victims(self.targets.check))
+
+    @property
+    def steps(self) -> int:
+        """What the count of places for moved pods has cost."""
+        return self.targets.steps
 
     @property
     def retry_at(self) -> float:
@@ -57,7 +68,7 @@ class ReclaimAndMove(Rights):
 
     def limited(self, limits: SearchLimits) -> Self:
         """Return the rights under these limits. What may no longer be reclaimed may still move."""
-        narrower = type(self)(self._occupants, self._preemptor, self.reclaim.limited(limits))
+        narrower = type(self)(self._occupants, self._preemptor, self.reclaim.limited(limits), self.targets.check)
         narrower.limits = limits
         return narrower
 
@@ -117,13 +128,20 @@ class ReclaimAndMove(Rights):
         return {unit: why for unit in unclaimed if (why := self._why_unmovable(unit))}
 
     def rules_out(self, nodes: Collection[str], least: Cost, remote: Sequence[Occupant]) -> Refusal | None:  # noqa: ARG002 - it includes reclaim
-        """Return a refusal if no move in the domain is allowed and cheap enough. Reclaim alone has been tried."""
+        """Return a refusal if no move in the domain is allowed, cheap and possible. Reclaim alone has been tried."""
         if self._move.refusal:
             if (own := frozenset(self._own_victims(nodes, remote))) not in self._stays_next:
                 self._stays_next[own] = self._is_next_victim(own)
             if self._stays_next[own]:
                 return STUCK
-        return None if self._move.may_complete(nodes, self.reclaim.tiers) else STUCK
+        movable = self._move.worth_moving(nodes, self.reclaim.tiers)
+        return None if self.targets.any_has_place(self._with_members(movable)) else STUCK
+
+    def _with_members(self, pods: Iterable[Occupant]) -> Iterator[Occupant]:
+        """Yield the pods, and the members of their jobs that would move with them."""
+        for pod in pods:
+            leaves = {} if pod.is_evicted_singly and not pod.leaf else self._occupants.groups.get(pod.job.key, {})
+            yield from chain((pod,), *leaves.values())
 
     def _is_next_victim(self, lost: Iterable[Occupant]) -> bool:
         """Whether the job may move nobody wherever it goes, even if these pods go and make room in its share."""

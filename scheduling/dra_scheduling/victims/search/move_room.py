@@ -2,19 +2,21 @@
 
 The borrowers of the cheapest node are tried, then those of twice as many nodes in each round. Once all moved pods fit,
 victims are put back, the most important first. So the victims are irreducible, but not always the cheapest.
+Nodes are left out where counting shows that no moved pod would get its devices.
 """
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import islice
 
 from msgspec.structs import replace
 
 from dra_scheduling.cluster.held_places import is_usable
+from dra_scheduling.topology.pod_terms import TermKind, terms_of
 from dra_scheduling.victims.eviction_units import Unit, may_have_surplus, occupants_of, units_of
 from dra_scheduling.victims.lost_work import loss_of
 from dra_scheduling.victims.occupants import Occupant, Occupants
-from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.search.candidates import COUNT_STEPS
 from dra_scheduling.victims.search.domain_search import FEW_UNITS, Solution
 from dra_scheduling.victims.search.trials import Trials
@@ -26,14 +28,15 @@ class MoveRoom:
     """The room for moves in one search. `allowed` returns those of some units that may be reclaimed, each alone."""
 
     def __init__(
-        self, occupants: Occupants, reclaim: Rights, trials: Trials, allowed: Callable[[list[Unit]], list[Unit]]
+        self, occupants: Occupants, rights: ReclaimAndMove, trials: Trials, allowed: Callable[[list[Unit]], list[Unit]]
     ) -> None:
-        self._occupants, self._tiers, self._trials, self._allowed = occupants, reclaim.tiers, trials, allowed
+        self._occupants, self._trials, self._allowed = occupants, trials, allowed
+        self._tiers, self._targets = rights.reclaim.tiers, rights.targets
 
     def added_to(self, solution: Solution, moved: Sequence[Unit], offenders: Offenders) -> Solution | None:
         """Return the solution with the victims that give the moved units a place; None if none are found."""
         pods, taken = occupants_of(moved), occupants_of(solution.units)
-        rest, nodes = self._nodes_for(pods), list[str]()
+        rest, nodes = self._nodes_for(pods, set(taken)), list[str]()
         refused: set[tuple[Occupant, ...]] = set()
         while not self._trials.is_spent and (more := list(islice(rest, len(nodes) or 1))):
             nodes += more
@@ -112,17 +115,27 @@ class MoveRoom:
         # As substitutes they count against the surplus that the job's own victims have left.
         return self._allowed([replace(unit, is_substitute=unit.is_surplus) for unit in units])
 
-    def _nodes_for(self, moved: Sequence[Occupant]) -> Iterator[str]:
+    def _nodes_for(self, moved: Sequence[Occupant], taken: Collection[Occupant]) -> Iterator[str]:
         cluster = self._occupants.cluster
         pods = [replace(one.pod, spec=replace(one.pod.spec, node_name="")) for one in moved]
+        tests = [None if self._may_gain_from_afar(one) else self._targets.opens_to(one, taken) for one in moved]
         for node in self._cheapest_first:
             self._trials.steps += COUNT_STEPS
-            if any(is_usable(cluster, node, pod) for pod in pods):
+            hopeful = (pod for pod, opens in zip(pods, tests, strict=True) if opens is None or opens(node))
+            if any(is_usable(cluster, node, pod) for pod in hopeful):
                 yield node
+
+    def _may_gain_from_afar(self, moved: Occupant) -> bool:
+        """Whether a victim on one node could open another to the pod, by way of a queue's limit or of other pods."""
+        cluster, own = self._occupants.cluster, terms_of(moved.pod)
+        if own.anti_affinity or own.hard_spread or cluster.limits.has_ceiling(moved.pod):
+            return True
+        others = cluster.topology.terms.selecting(moved.pod, cluster.topology.namespaces)
+        return any(term.kind is TermKind.ANTI_AFFINITY for term in others)
 
     @cached_property
     def _cheapest_first(self) -> list[str]:
         tiers, now = self._tiers, self._occupants.now
-        pods = (one for one in self._occupants.by_uid.values() if one.attributes in tiers)
+        pods = self._occupants.having(tiers)
         prices = sorted((tiers[one.attributes], loss_of((one,), now), one.node) for one in pods)
         return list(dict.fromkeys(node for _, _, node in prices))

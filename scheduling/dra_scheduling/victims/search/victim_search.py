@@ -623,8 +623,8 @@ class VictimSearch:
         if offenders := self._offenders_under(rights, solution.units, solution.assignments):
             return offenders
         moved = rights.moved_among(solution.units)
-        if pinned := {unit: why for unit in moved if (why := self._protections.pin(unit))}:
-            return pinned
+        if unmovable := self._unmovable(moved, rights):
+            return unmovable
         moves = self._places_of(moved, solution)
         if stuck := [unit for unit in moved if any(one.uid not in moves for one in unit.occupants)]:
             if other := self._rearranged(moved, solution):
@@ -656,6 +656,13 @@ class VictimSearch:
             later=later,
             is_last_resort=self._rule.is_last_resort and bool(violating),
         )
+
+    def _unmovable(self, moved: Sequence[Unit], rights: Rights) -> dict[Unit, str]:
+        """Return the units of which it is known without a trial that they cannot move."""
+        pinned = {unit: why for unit in moved if (why := self._protections.pin(unit))}
+        if pinned or not isinstance(rights, ReclaimAndMove) or rights.targets.any_has_place(occupants_of(moved)):
+            return pinned
+        return dict.fromkeys(moved, NO_PLACE)
 
     def _rearranged(self, moved: Sequence[Unit], solution: Solution) -> tuple[Solution, dict[str, Assignment]] | None:
         """Return other places for a gang of unequal members, and the moves.
@@ -692,7 +699,7 @@ class VictimSearch:
                 units = [unit for unit in units if all(end_of(one.pod, self._now) <= due for one in unit.occupants)]
             return self._allowed([unit for unit in units if unit.tier == FREE or not self._rights.must_move(unit)])
 
-        self._move_room = self._move_room or MoveRoom(self._occupants, rights.reclaim, self._trials, reclaimable)
+        self._move_room = self._move_room or MoveRoom(self._occupants, rights, self._trials, reclaimable)
         settled = rights.moving({one.uid for one in occupants_of(moved)})
         offenders = partial(self._offenders_under, settled, placed=solution.assignments)
         if (found := self._move_room.added_to(solution, moved, offenders)) is None:

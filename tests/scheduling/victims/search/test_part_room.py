@@ -28,6 +28,7 @@ from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.room_times import RoomTimes
 from dra_scheduling.victims.search import candidates
 from dra_scheduling.victims.search.bounds import RoomBound
+from dra_scheduling.victims.search.move_targets import MoveTargets
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.settings import DEFAULT_EVICTION
 from dra_scheduling.wire import read
@@ -91,7 +92,9 @@ def drop_proofs(monkeypatch):
     monkeypatch.setattr(SpareDevices, "is_enough", lambda *_: True)
     monkeypatch.setattr(SpareDevices, "may_take", lambda *_: True)
     monkeypatch.setattr(SpareDevices, "after_moves", lambda *_: inf)
-    monkeypatch.setattr(Consolidate, "may_complete", lambda *_: True)
+    monkeypatch.setattr(ReclaimAndMove, "rules_out", lambda *_: None)
+    monkeypatch.setattr(MoveTargets, "any_has_place", lambda *_: True)
+    monkeypatch.setattr(MoveTargets, "opens_to", lambda *_: None)
     monkeypatch.setattr(CombinedRights, "exceeds_share_anywhere", lambda *_: False)
     for rights in (CombinedRights, ReclaimAndMove):
         monkeypatch.setattr(rights, "hopeless", lambda *_: {})
@@ -173,6 +176,19 @@ def test_a_borrower_whose_own_victims_are_too_small_for_its_share_has_no_search_
     world = world_of(["mig", "plain0", "plain1"], pods, {"a": 2, "b": 3, "c": 1})
 
     assert not may_join_moves(*job_of(world), DEFAULT_EVICTION)
+
+
+@pytest.mark.parametrize(("count", "may_join"), [(3, True), (4, False)])
+def test_a_gang_that_is_above_its_share_with_any_mix_of_models_has_no_search_for_moves(count, may_join):
+    """Its share has room for one more of each model, and its own victim frees a third GPU."""
+    pods = full("plain0", queue="a", priority=60) | full("plain1") | full("plain2") | full("plain3")
+    pods["plain0-0"] |= {"priority": 10}
+    pods |= {"w": waiting(priority=50, group="g", count=count), "short": waiting(cards=2, queue="c", count=4)}
+    quotas = {"a": with_models(x=2, y=0) | {"weight": 0}, "b": with_models(x=0, y=0), "c": with_models(x=1, y=2)}
+    nodes = [f"plain{number}" for number in range(4)]
+    world = world_of(nodes, pods, quotas, groups={"g": {"min": count, "queue": "a"}})
+
+    assert may_join_moves(*job_of(world), DEFAULT_EVICTION) is may_join
 
 
 def test_the_nodes_without_a_borrowers_own_victims_share_one_look_at_its_share():
@@ -347,7 +363,7 @@ def test_counting_rules_out_moves_of_parts_that_lose_more_by_their_stop_than_the
     pods |= {"fixed": running(node, 1, priority=90), "w": waiting(size, priority=50)} | full("plain")
     occupants, job = job_of(world_of([node, "plain"], pods, {"a": 3, "b": 1}))
 
-    assert not Consolidate(occupants, job).may_complete((node,), ())
+    assert not Consolidate(occupants, job).worth_moving((node,), ())
 
 
 def test_a_trial_that_is_repeated_or_rolled_back_adds_up_no_counters_again():
