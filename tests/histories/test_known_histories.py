@@ -278,3 +278,7 @@ def test_no_place_is_owed_that_was_lost_in_the_instant_in_which_the_scheduler_st
 
 def test_a_service_stays_up_if_a_later_pod_displaces_a_gang_and_leaves_room():
     assert judged(plan_of(20_000_223))[1] == []
+
+
+def test_two_queues_halve_the_partitions_beside_limits_of_models():
+    assert judged(plan_of(10_007_030))[1] == []

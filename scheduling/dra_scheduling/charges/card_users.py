@@ -6,7 +6,7 @@ from typing import NamedTuple
 import msgspec
 
 from dra_scheduling.basics.identity_cache import KEPT_PARTS, IdentityCache
-from dra_scheduling.basics.mappings import keep_bounded
+from dra_scheduling.basics.mappings import add_count, keep_bounded
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.charges.card_index import CardFilter, CardIndex, Cards
@@ -57,6 +57,12 @@ class CardUser(msgspec.Struct, frozen=True, cache_hash=True):
             if need.least > self.bound(tree, model):
                 cards &= ~index.of(model)
         return cards
+
+
+def count_user(by_queue: dict[str, dict[CardUser, int]], user: CardUser, step: int) -> None:
+    """Add to the number of such pods in their queue. Nothing is kept of a queue without any."""
+    if not add_count(users := by_queue.setdefault(user.queue, {}), user, step) and not users:
+        del by_queue[user.queue]
 
 
 class UserReader:

@@ -7,12 +7,12 @@ cluster does not pay for them.
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import reduce
 from heapq import nlargest
-from itertools import product
+from itertools import chain, product
 from operator import or_
 
 from dra_scheduling.basics.mappings import add_amounts, add_count, exchange, keep_bounded, plus
 from dra_scheduling.charges.card_index import CardIndex, Cards
-from dra_scheduling.charges.card_users import CardUser, UserReader
+from dra_scheduling.charges.card_users import CardUser, UserReader, count_user
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.queue_sums import OUTSIDE_QUEUES, Figure, Stage
 from dra_scheduling.charges.waiting_requests import Place, WaitingRequests
@@ -27,6 +27,8 @@ _Held = dict[tuple[str, Cards, bool], int]
 """Amounts by queue, by the cards that their pods could use, and by whether these can be evicted."""
 _Limits = Mapping[str, Mapping[Cards, int]]
 """By queue, the models of which it may not have all cards, each with its limit."""
+_Lines = Mapping[str, Mapping[Cards, int]]
+"""By queue, its claims by the cards that their pods could use."""
 _Requests = dict[tuple[str, Cards], int]
 
 
@@ -41,6 +43,8 @@ class UsableRequests:
         self._unread: set[ObjectKey] = set()
         self._placed: dict[ObjectKey, tuple[CardUser, str]] = {}
         self._nodes_of: dict[CardUser, dict[str, int]] = {}
+        self._users_of: dict[str, dict[CardUser, int]] = {}
+        """By queue, its placed pods."""
         self._held: dict[Place, _Held] = {}
         self._partitions: dict[tuple[str, bool], int] = {}
         self._limits: _Limits | None = None
@@ -97,13 +101,15 @@ class UsableRequests:
         waiting = self.waiting()
         if self._bottlenecks is None:
             self._bottlenecks, limits = [], self._model_limits()
-            confined = {**self._beyond_limits(limits), **waiting.confined} if limits else waiting.confined
+            has_waiting = limits and (waiting.confined or any(map(waiting.has_pods, limits)))
+            lines = self._lines_of(limits) if has_waiting else {}
+            confined = {**self._beyond_limits(limits, lines), **waiting.confined} if limits else waiting.confined
             if confined:
                 self._read_placed()
                 asked = ((sum(some.values()), sorted(some.items()), place) for place, some in confined.items())
                 places = [one[-1] for one in nlargest(MOST_BOTTLENECKS, asked)]
                 places += sorted(self._widened(places) - {*places})[: MOST_BOTTLENECKS - len(places)]
-                self._bottlenecks += filter(None, (self._bottleneck(*one, limits) for one in places))
+                self._bottlenecks += filter(None, (self._bottleneck(*one, limits, lines) for one in places))
         return self._bottlenecks
 
     def _widened(self, places: Iterable[Place]) -> set[Place]:
@@ -130,33 +136,57 @@ class UsableRequests:
             self._limits = found
         return self._limits
 
-    def _beyond_limits(self, limits: _Limits) -> dict[Place, dict[str, int]]:
+    def _beyond_limits(self, limits: _Limits, lines: _Lines) -> dict[Place, dict[str, int]]:
         """Return the cards that are left to waiting queues at their limit of one model or of all, with the amounts."""
         found: dict[Place, dict[str, int]] = {}
         for queue in filter(self._waiting.has_pods, limits):
             for closed in (*limits[queue], reduce(or_, limits[queue])):
                 cards = self.index.of(GPU) & self.index.uncordoned() & ~closed
-                if cards and (amount := self._needed_of(cards, queue, limits[queue])) > 0:
+                if cards and (amount := self._needed_of(cards, lines[queue], limits[queue])) > 0:
                     found.setdefault((GPU, cards), {})[queue] = amount
         return found
 
-    def _needed_of(self, cards: Cards, queue: str, limits: Mapping[Cards, int]) -> int:
-        """Return how much of the queue's claim all other GPUs cannot serve, within its limits."""
-        others, room = self.index.of(GPU) & ~cards, 0
-        for model, limit in limits.items():
-            room += min(limit, self.index.amount(others & model))
-            others &= ~model
-        asked, ruled_out = (
-            one.get(self._tree.leaf(queue), Figure.REQUESTED).get(GPU, 0)
-            for one in (self._book.sums, self._waiting.ruled_out)
+    def _lines_of(self, queues: Iterable[str]) -> _Lines:
+        """Return what these queues claim of GPUs, for placed and pending pods alike."""
+        self._read_placed()
+        everything, found = self.index.of(GPU), {queue: dict[Cards, int]() for queue in queues}
+        waiting = (
+            (queue, cards, amount)
+            for (name, cards), by_queue in self._waiting.confined.items()
+            for queue, amount in (by_queue.items() if name == GPU else ())
         )
-        return asked - ruled_out - room - self.index.amount(others)
+        placed = ((queue, cards, amount) for (queue, cards, _), amount in self._held_on((GPU, everything)).items())
+        for queue, cards, amount in chain(waiting, placed):
+            if queue in found:
+                add_count(found[queue], cards, amount)
+        for queue, lines in found.items():
+            asked, ruled_out = (
+                one.get(self._tree.leaf(queue), Figure.REQUESTED).get(GPU, 0)
+                for one in (self._book.sums, self._waiting.ruled_out)
+            )
+            add_count(lines, everything, max(asked - ruled_out - sum(lines.values()), 0))
+        return found
 
-    def _bottleneck(self, resource: str, cards: Cards, limits: _Limits) -> Bottleneck | None:
+    def _needed_of(self, cards: Cards, lines: Mapping[Cards, int], limits: Mapping[Cards, int]) -> int:
+        """Return how much of a queue's claim needs these cards, since no other GPUs can serve it within the limits."""
+
+        def room(some: Iterable[Cards]) -> int:
+            others, found = reduce(or_, some, 0) & self.index.of(GPU) & ~cards, 0
+            for model, limit in limits.items():
+                found += min(limit, self.index.amount(others & model))
+                others &= ~model
+            return found + self.index.amount(others)
+
+        able, apart = [one for one in lines if one & cards], [one for one in lines if not one & cards]
+        # Pods that cannot use these cards need none of them, but take their part of the others.
+        left = room(lines) - min(sum(lines[one] for one in apart), room(apart))
+        return sum(lines[one] for one in able) - min(room(able), left)
+
+    def _bottleneck(self, resource: str, cards: Cards, limits: _Limits, lines: _Lines) -> Bottleneck | None:
         size, others = self.index.amount(cards, resource), ~cards
         confined: _Requests = {}
         visitors: _Requests = {}
-        fixed: dict[str, int] = {}
+        fixed: dict[str, dict[Cards, int]] = {}
         for (name, some), by_queue in self._waiting.confined.items():
             if name == resource and not some & others:
                 confined.update({(queue, some): one for queue, one in by_queue.items() if queue in self._tree.attached})
@@ -165,10 +195,12 @@ class UsableRequests:
                 add_count(visitors if some & others else confined, (queue, some), amount)
             elif not may_go:
                 size -= amount
-                add_count(fixed, queue, amount)
-        if resource == GPU and limits:
-            needed = {queue: self._needed_of(cards, queue, own) - fixed.get(queue, 0) for queue, own in limits.items()}
-            _confine(needed, cards, confined, visitors)
+                add_count(fixed.setdefault(queue, {}), some, amount)
+        for queue, own in lines.items() if resource == GPU else ():
+            able = {some: amount for some, amount in own.items() if some & cards}
+            flexible = plus({some: able[some] for some in able if some & others}, fixed.get(queue, {}), -1)
+            counted = sum(able.values()) - sum(flexible.values())
+            _confine(queue, self._needed_of(cards, own, limits[queue]) - counted, flexible, confined, visitors)
         if sum(confined.values()) + sum(visitors.values()) <= size:
             return None
         idle = {some: self._idle(resource, some & others) for some in {some for _, some in visitors}}
@@ -176,7 +208,10 @@ class UsableRequests:
         for (queue, some), amount in visitors.items():
             add_count(movable, queue, min(amount, idle[some]))
         visiting = add_amounts({}, ((queue, amount) for (queue, _), amount in visitors.items()))
-        return Bottleneck(resource, cards, max(size, 0), confined, visiting, movable)
+        outside = {queue for queue, _ in confined} - {queue for queue, *_ in self._held_on((resource, cards))}
+        # A pod that runs elsewhere counts too, or its eviction could raise the share, and be undone by its replacement.
+        smallest = {one: self._waiting.smallest(one, (resource, cards), self._users_of.get(one, ())) for one in outside}
+        return Bottleneck(resource, cards, max(size, 0), confined, visiting, movable, smallest)
 
     def _idle(self, resource: str, cards: Cards) -> int:
         size = self.index.amount(cards, resource)
@@ -200,6 +235,7 @@ class UsableRequests:
                 for (user, node), step in ((one, step) for one, step in ((before, -1), (now, 1)) if one):
                     if not add_count(self._nodes_of.setdefault(user, {}), node, step) and not self._nodes_of[user]:
                         del self._nodes_of[user]
+                    count_user(self._users_of, user, step)
                     self._count(user, {node: step}, self._held)
                     if self.index.asks_for_partitions(user.card_filter):
                         amount = sum(need.amount for need in user.needs if need.resource == GPU)
@@ -216,13 +252,13 @@ class UsableRequests:
                     add_count(held, (user.queue, usable, may_go), count * need.amount)
 
 
-def _confine(needed: Mapping[str, int], cards: Cards, confined: _Requests, visitors: _Requests) -> None:
-    """Count at least what each queue has `needed` as confined to the cards, its visitors first."""
-    known = add_amounts({}, ((queue, amount) for (queue, _), amount in confined.items()))
-    more = {queue: amount for queue, amount in plus(needed, known, -1).items() if amount > 0}
-    for queue, amount in more.items():
-        add_count(confined, (queue, cards), amount)
-    for key, amount in sorted(visitors.items()):
-        if part := min(amount, more.get(key[0], 0)):
-            more[key[0]] -= part
-            add_count(visitors, key, -part)
+def _confine(queue: str, needed: int, lines: Mapping[Cards, int], confined: _Requests, visitors: _Requests) -> None:
+    """Count so much of a queue's lines as confined to a bottleneck's cards, those with the least choice first.
+
+    Each part keeps the cards of its line. A cut then counts in every bottleneck that has a part of that line.
+    """
+    for cards in sorted(lines, key=lambda one: (one.bit_count(), one)):
+        if (part := min(lines[cards], needed)) > 0:
+            needed -= part
+            add_count(confined, (queue, cards), part)
+            add_count(visitors, (queue, cards), -min(part, visitors.get((queue, cards), 0)))

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import add_amounts, add_count, exchange, grouped_by, keep_bounded, move_member, plus
 from dra_scheduling.charges.card_index import ALL_CARDS, KEPT_ANSWERS, CardFilter, CardIndex, Cards
-from dra_scheduling.charges.card_users import CardUser, DeviceNeed, UserReader
+from dra_scheduling.charges.card_users import CardUser, DeviceNeed, UserReader, count_user
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.entries import PodEntry
@@ -68,6 +68,7 @@ class WaitingRequests:
         """The queues that may have a part in these sums."""
         self._units: dict[ObjectKey, _Unit] = {}
         self._members: dict[_Unit, dict[CardUser, int]] = {}
+        self._users_of: dict[str, dict[CardUser, int]] = {}
         self._of_unit: dict[_Unit, dict[_Line, int]] = {}
         self._of_queue: dict[str, dict[_Line, int]] = {}
         self._sizes_of_unit: dict[_Unit, dict[_Size, int]] = {}
@@ -106,6 +107,12 @@ class WaitingRequests:
     def has_pods(self, queue: str) -> bool:
         """Whether pods of the queue wait for devices."""
         return queue in self._of_queue
+
+    def smallest(self, queue: str, place: Place, placed: Iterable[CardUser]) -> int:
+        """Return the least that one of the queue's pending or `placed` pods would take there; 0 if none can."""
+        resource, cards = place
+        lines = (one for user in (*self._users_of.get(queue, ()), *placed) for one in self._lines_of(user))
+        return min((need.least for line, need in lines if line.resource == resource and line.cards & cards), default=0)
 
     def beside(self, pods: Sequence[ObjectKey], resource: str) -> Iterator[WaitingJobs]:
         """Yield the other jobs that could use any room which suits these pods: their pods are no larger or choosier.
@@ -162,8 +169,9 @@ class WaitingRequests:
         return units
 
     def _remove(self, key: ObjectKey) -> _Unit:
-        unit = self._units.pop(key)
-        if not add_count(self._members[unit], self.users.pop(key), -1) and not self._members[unit]:
+        unit, user = self._units.pop(key), self.users.pop(key)
+        count_user(self._users_of, user, -1)
+        if not add_count(self._members[unit], user, -1) and not self._members[unit]:
             del self._members[unit]
             if self._doubtful:
                 self._note_doubt(unit, is_doubtful=False)
@@ -181,6 +189,7 @@ class WaitingRequests:
         self.users[key] = user
         self._units[key] = unit = user.queue, gang or user
         add_count(self._members.setdefault(unit, {}), user, 1)
+        count_user(self._users_of, user, 1)
         return unit
 
     def _note_doubt(self, unit: _Unit, *, is_doubtful: bool) -> None:

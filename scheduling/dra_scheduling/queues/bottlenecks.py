@@ -3,6 +3,10 @@
 Such devices are divided by themselves, and what a queue wants beyond its part is taken off its request. Running and
 pending pods count alike, by the devices that they could use. So an eviction changes no share, and cannot be undone by
 the next. Only if there is enough for all do pods count that could go to idle devices instead.
+
+A part that is too small for any of a queue's pods is taken off too, while none of them is on these devices. A share is
+one number, so the queue would otherwise keep that much more of other devices. An eviction can only lower a share by
+this rule, which gives the victim no right to come back.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -21,6 +25,7 @@ class Bottleneck(NamedTuple):
 
     `confined` are the requests that can use no others, by queue and cards. Other pods that are `visiting` these cards
     are `movable` as far as there are idle ones for them.
+    For the queues without a pod on these cards, `smallest` has the size of the smallest one that could use them.
     """
 
     resource: str
@@ -29,6 +34,7 @@ class Bottleneck(NamedTuple):
     confined: Mapping[tuple[str, int], int]
     visiting: ByQueue
     movable: ByQueue
+    smallest: ByQueue
 
 
 def cuts_for(
@@ -41,7 +47,11 @@ def cuts_for(
         # A quota counts once: what the queue asks for elsewhere uses it up first.
         elsewhere = plus(plus(requests, cuts.by_queue, -1), wanted, -1)
         used = {queue: max(min(elsewhere.get(queue, 0), quota(queue)), 0) for queue in wanted}
-        return plus(both := plus(wanted, used), divide(one.size + sum(used.values()), both), -1)
+        excess = plus(both := plus(wanted, used), divide(one.size + sum(used.values()), both), -1)
+        # Only a queue that borrows other devices could use its part to keep those.
+        borrowers = (queue for queue in excess if queue in one.smallest and elsewhere.get(queue, 0) > quota(queue))
+        too_small = (queue for queue in borrowers if wanted[queue] - excess[queue] < one.smallest[queue])
+        return excess | {queue: wanted[queue] for queue in too_small}
 
     by_size = sorted(bottlenecks, key=lambda one: (one.cards.bit_count(), one.size, sum(one.confined.values())))
     for _ in by_size:

@@ -5,6 +5,7 @@ import pytest
 from dra_builders.gpu_worlds import GPU_NAME
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of, gpus, objects
+from dra_cases.model_worlds import model_world
 from dra_histories.manifests import manifest
 from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, gpu_named
@@ -86,3 +87,42 @@ def test_estimates_follow_a_new_instance_type_although_no_node_has_changed():
     cluster.apply(read(manifest("dra-scheduler.dev/v1alpha1", "InstanceType", "t", spec=spec)))
 
     assert cluster.charges.book().reader.estimator.shares.has_shareable
+
+
+BY_MODEL = load_yaml("""
+a queue with a limit claims no cards that its pods cannot use:
+  quotas: {a: {models: {small: {limit: 1}}}, b: {}, c: {}}
+  pods: {a: {count: 8, only: big}, b: &small {count: 4, only: small}, c: *small}
+  shares: [4, 2, 2]
+what a limit confines is cut once, and not again for each larger set:
+  gpus: {big: 4, small: 4, tiny: 1}
+  quotas: {a: {}, b: {models: {small: {limit: 2}}}, c: {}}
+  pods: {a: {count: 4, gpus: 2, only: big}, b: {count: 4, gpus: 2}, c: {only: small, gpus: 2}}
+  shares: [2, 4, 2]
+a part that is too small for a waiting pod keeps no other cards: &sliver
+  quotas: {a: {weight: 4}, b: {}, c: {}}
+  pods: &pods
+    a: &large {count: 4, gpus: 2, only: big}
+    b: {runs: {small: 4}, only: small}
+    blarge: *large
+    c: *small
+  shares: [3, 2, 2]
+it counts for a pod that fits into it:
+  <<: *sliver
+  pods: {<<: *pods, bone: {only: big}}
+  shares: [3, 3, 2]
+also while that pod runs elsewhere, whose eviction must not raise the share:
+  <<: *sliver
+  pods: {<<: *pods, b: {runs: {small: 3}, only: small}, bone: {runs: small}}
+  shares: [3, 3, 2]
+and for a queue that asks for nothing else:
+  <<: *sliver
+  pods: {a: *large, blarge: *large, c: *small}
+  shares: [3, 1, 4]
+""")
+
+
+@pytest.mark.parametrize("case", BY_MODEL.values(), ids=BY_MODEL)
+def test_a_share_has_only_cards_that_the_queue_can_use(case):
+    table = cluster_of(model_world(case)).shares.current()
+    assert [gpus(table.fair_share(queue)) for queue in "abc"] == case["shares"]
