@@ -4,7 +4,7 @@ The count can only prove that a job does not fit. It asks no node's rules, so it
 Partitions and shares are counted for each sort of request, since the rest of a card is room only for some.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 from math import inf
 from typing import NamedTuple
@@ -49,6 +49,14 @@ def sizes_of(cluster: Cluster, demands: Iterable[PodDemand]) -> tuple[PodSizes, 
         )
         for demand, devices, others in found
         if devices and demand.count
+    )
+
+
+def least_of(some: Iterable[Sequence[PodSizes]]) -> tuple[PodSizes, ...]:
+    """Return sizes that fit wherever any of these do. They must differ only in cpu and memory."""
+    return tuple(
+        same[0]._replace(cpu=min(one.cpu for one in same), memory=min(one.memory for one in same))
+        for same in zip(*some, strict=True)
     )
 
 

@@ -1,12 +1,12 @@
 """Finds out, for a fraction of the cost of an attempt, whether a refused job could start or evict by now.
 
 It counts the pods that each node would take, without the rules across nodes, and then asks whether the job has a right
-to evict anybody. `PrecheckResult.NONE` proves that an attempt would fail, unless the job is put off. With any other
-result the job has its attempt.
+to evict anybody, or in a long backlog enough pods. `PrecheckResult.NONE` proves that an attempt would fail, unless the
+job is put off. With any other result the job has its attempt.
 """
 
-from collections.abc import Collection, Hashable, Iterable, Mapping
-from enum import IntEnum
+from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
+from enum import Enum, IntEnum, auto
 from math import inf
 from typing import NamedTuple
 
@@ -19,7 +19,7 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import bare_class
-from dra_scheduling.cycle.attempts.idle_room import IdleRoom, PodSizes, has_room, sizes_of, with_parts
+from dra_scheduling.cycle.attempts.idle_room import IdleRoom, PodSizes, has_room, least_of, sizes_of, with_parts
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
 from dra_scheduling.cycle.pending.queue_state import IdleNode, QueueEntry
@@ -35,10 +35,13 @@ from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from dra_scheduling.victims.actions import may_evict_anybody, may_join_moves
 from dra_scheduling.victims.occupants import OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor, with_present_quota
+from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.part_room import PartCounts
 from dra_scheduling.volumes.pod_volumes import volume_places
 
 NO_MORE = QueueSums()
+FEW_VICTIMS = 128
+"""More possible victims are nearly always enough, and take longer to count than to search."""
 
 
 class PrecheckResult(IntEnum):
@@ -48,6 +51,14 @@ class PrecheckResult(IntEnum):
     UNSURE = 1
     ROOM = 2
     """Its pods have room, and nothing but room counts for them."""
+
+
+class _Way(Enum):
+    """What a job needs at least to get room."""
+
+    NONE = auto()
+    VICTIMS = auto()
+    MOVES = auto()
 
 
 class _Ask(NamedTuple):
@@ -66,6 +77,13 @@ class _Ask(NamedTuple):
     """Where the members of a gang could have their volumes then. One that is set aside for a claim splits `kinds`."""
 
 
+class SizeGroup(NamedTuple):
+    """Sets of one line whose sizes differ only in cpu and memory. Where the `least` does not fit, none of them does."""
+
+    least: tuple[PodSizes, ...]
+    sets: list[WaitingSet]
+
+
 class Prechecks:
     """The prechecks for the first jobs of sets. Sets that differ only in part share that part of the answer."""
 
@@ -81,6 +99,8 @@ class Prechecks:
         self._lines: Mapping[str, WaitingLine] = {}
         self._asks: dict[Hashable, _Ask] = {}
         self._sizes: dict[str, tuple[PodSizes, ...]] = {}
+        self._groups: dict[str, tuple[object, list[SizeGroup]]] = {}
+        """By line, its revision and its sets by their `_sizes`."""
         self._room: dict[Hashable, PrecheckResult] = {}
         self._rights: dict[Hashable, bool] = {}
         self._budget = SearchBudget(steps=POD_STEPS)
@@ -95,7 +115,9 @@ class Prechecks:
         elif len(self._asks) > 2 * len(sets):
             self._asks = {one.key: self._asks[one.key] for one in sets if one.key in self._asks}
         if new_terms & ClusterEvent.CLASSES or len(self._sizes) > 2 * len(sets):
-            self._sizes = {}
+            self._sizes, self._groups = {}, {}
+        elif len(self._groups) > 2 * len(self._lines):
+            self._groups = {}
 
     def outdate(self) -> None:
         """Forget the answers, since the cluster has changed."""
@@ -118,6 +140,25 @@ class Prechecks:
                 return ()
             found = self._sizes[equal.key.pods] = ask.sizes
         return found
+
+    def groups(self, line: WaitingLine) -> list[SizeGroup]:
+        """Return the line's sets by the devices that they ask for. Hundreds of sets make only a few groups."""
+        if (known := self._groups.get(line.terms)) is None or known[0] is not line.revision:
+            by_devices = grouped_by(line.sets, lambda one: tuple([(*it[:2], it.wanted) for it in self.sizes(one)]))
+            groups = [SizeGroup(least_of(map(self.sizes, some)), some) for some in by_devices.values()]
+            known = self._groups[line.terms] = line.revision, groups
+        return known[1]
+
+    def may_start_any(self, group: SizeGroup) -> bool:
+        """Whether a job of the group may get room, be it idle, coming free or that of victims. A no is a proof."""
+        try:
+            ask = self._ask(equal := group.sets[0])
+            if ask is None or not (group.least and self._idle.is_read):
+                return True
+            leaving = self._only_leaving(equal.key.terms, ask.preemptor)
+            return leaving is None or self._is_enough(leaving, group.least)
+        except Exception:  # noqa: BLE001  the attempt meets the same defect, and reports it for this job alone
+            return True
 
     def of(
         self, equal: WaitingSet, *, may_fit: bool = True, may_search: bool = True, is_put_off: bool = False
@@ -149,25 +190,54 @@ class Prechecks:
             return self._is_searcher(equal, ask, is_within=is_within) and not self._has_just_searched(equal)
         if shape not in self._rights:
             job = self._present(ask, is_within=is_within)
-            is_hopeless = self._has_nobody_to_evict(equal.key.terms, ask, job)
-            self._rights[shape] = not is_hopeless and self._preemption.has_rights(job, ask.least)
+            self._rights[shape] = self._may_have_enough_victims(equal.key.terms, ask, job, shape)
         return self._rights[shape]
 
-    def _has_nobody_to_evict(self, terms: str, ask: _Ask, job: Preemptor) -> bool:
-        """Whether the job's line has no victims, and what is idle or coming free is too little even with moves.
+    def _may_have_enough_victims(self, terms: str, ask: _Ask, job: Preemptor, shape: Hashable) -> bool:
+        """Whether the job has a right to evict. In a long backlog, few possible victims are also counted."""
+        if not (ask.sizes and self._idle.is_read):
+            return self._preemption.has_rights(job, ask.least)
+        if (leaving := self._only_leaving(terms, job)) is not None:
+            return self._is_enough(leaving, ask.sizes) and self._preemption.has_rights(job, ask.least)
+        rights, counts = list[Rights](), self._preemption.occupants.attribute_counts
+        for one in self._preemption.usable_rights(job, ask.least):
+            if not one.has_moves and sum(counts[kind] for kind in one.victim_attributes) > FEW_VICTIMS:
+                return True
+            rights.append(one)
+        return self._way_to_room(ask, job, rights, shape) is not _Way.NONE
+
+    def _way_to_room(self, ask: _Ask, job: Preemptor, rights: Sequence[Rights], group: Hashable) -> _Way:
+        """Return how these rights could make room, by counting. The jobs of a `group` share one look at moves."""
+        if not rights:
+            return _Way.NONE
+        kinds = frozenset(kind for one in rights if not one.has_moves for kind in one.tiers)
+        if all(self._has_room_without(kinds, one) for one in ask.sizes):
+            return _Way.VICTIMS
+        if not self._may_move(ask.sizes, self._freed_by(kinds).values()):
+            return _Way.NONE
+        has_moves = any(one.has_moves for one in rights) or self._may_join_moves((group, kinds), job)
+        return _Way.MOVES if has_moves else _Way.NONE
+
+    def _only_leaving(self, terms: str, job: Preemptor) -> frozenset[VictimAttributes] | None:
+        """Return the attributes of the terminating pods if the job's line can evict nobody, else None.
 
         Once nodes are lost, a whole backlog may be within its quota while no queue borrows. Any terminating pod gives
         each of these jobs a right to search, although that pod's room is mostly promised.
         """
-        if not (ask.sizes and self._idle.is_read) or job.has_overruns:
-            return False
+        if job.has_overruns:
+            return None
         if (line := (terms, job.outranks_equals)) not in self._leaving:
             (occupants := self._preemption.occupants).refresh()
             leaving = (one for one in occupants.present.attributes if one.state is OccupantState.LEAVING)
-            self._leaving[line] = None if may_evict_anybody(occupants, job) else frozenset(leaving)
-        if (kinds := self._leaving[line]) is None or self._may_move(ask, self._freed_by(kinds).values()):
-            return False
-        return not all(self._has_room_without(kinds, one) for one in ask.sizes)
+            may_evict = may_evict_anybody(occupants, job, self._preemption.settings)
+            self._leaving[line] = None if may_evict else frozenset(leaving)
+        return self._leaving[line]
+
+    def _is_enough(self, kinds: frozenset[VictimAttributes], sizes: Sequence[PodSizes]) -> bool:
+        """Whether such a job may fit, be it after moves, once all pods with these attributes are gone."""
+        if self._may_move(sizes, self._freed_by(kinds).values()):
+            return True
+        return all(self._has_room_without(kinds, one) for one in sizes)
 
     def _present(self, ask: _Ask, *, is_within: bool) -> Preemptor:
         return replace(with_present_quota(self._cluster, ask.preemptor), is_over_limit=not is_within)
@@ -190,18 +260,9 @@ class Prechecks:
             return equal in {self._searchers[group, False], self._searchers.get((group, True))}
         preemptor = self._present(ask, is_within=is_within)
         rights = list(self._preemption.usable_rights(preemptor, ask.least))
-        if not rights:
+        if (way := self._way_to_room(ask, preemptor, rights, group)) is _Way.NONE:
             return False
-        kinds = frozenset(kind for one in rights if not one.has_moves for kind in one.tiers)
-        needs_moves = not all(self._has_room_without(kinds, one) for one in ask.sizes)
-        if needs_moves and not self._may_move(ask, self._freed_by(kinds).values()):
-            return False
-        if (
-            needs_moves
-            and not any(one.has_moves for one in rights)
-            and not self._may_join_moves((group, kinds), preemptor)
-        ):
-            return False
+        needs_moves = way is _Way.MOVES
         return self._searchers.setdefault((group, needs_moves), equal) is equal or (is_smallest and not needs_moves)
 
     def _freed_by(self, kinds: frozenset[VictimAttributes]) -> dict[str, IdleNode]:
@@ -236,10 +297,10 @@ class Prechecks:
             self._smallest[terms] = {ask.hardware: one for ask, one in asks}
         return self._smallest[terms]
 
-    def _may_move(self, ask: _Ask, nodes: Iterable[IdleNode]) -> bool:
+    def _may_move(self, sizes: Sequence[PodSizes], nodes: Iterable[IdleNode]) -> bool:
         """Whether moves might help: they free no devices, so these nodes together must have enough."""
         devices = sum(inf if one.devices is None else one.devices for one in nodes)
-        return self._preemption.settings.consolidation and all(one.pods * one.devices <= devices for one in ask.sizes)
+        return self._preemption.settings.consolidation and all(one.pods * one.devices <= devices for one in sizes)
 
     def _for_nodes(self, equal: WaitingSet) -> Hashable:
         """Return what nodes read of the set's pods, apart from reservations and limits."""

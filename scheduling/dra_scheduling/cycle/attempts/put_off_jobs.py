@@ -12,9 +12,9 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.waiting_sets import WaitingLine, WaitingSet, phase_of
 
 
-def next_turn(line: WaitingLine, now: float, pause: int) -> float:
-    """Return when a line is asked next. Each has its own second of the pause, so that no call has to ask all."""
-    second = int(phase_of(line.terms) * pause)
+def next_turn(name: str, now: float, pause: int) -> float:
+    """Return when a line or set has its next turn. Each has its own second of the pause, so that no call has all."""
+    second = int(phase_of(name) * pause)
     return float(second + pause * ceil((now - second) / pause))
 
 

@@ -8,10 +8,11 @@ from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import objects
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle import search_policy
+from dra_scheduling.cycle.attempts.idle_room import least_of
 from dra_scheduling.cycle.attempts.prechecks import Prechecks
 from dra_scheduling.cycle.background import attempt_search
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.search_policy import FEW_PROMISES, FEW_SETS, LONGEST_TURN
+from dra_scheduling.cycle.search_policy import FEW_PROMISES, FEW_SETS, LONGEST_TURN, message_seconds
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.actions import SearchResult
 from dra_scheduling.victims.reclaim import Reclaim
@@ -220,6 +221,81 @@ def test_such_a_job_evicts_at_once_when_it_has_a_victim(queue: str) -> None:
     world.run(2)
 
     assert world.victims == ["r0", "r3"]
+
+
+@pytest.mark.parametrize("make", [crowded, short_of_nodes], ids=["put off", "within quota"])
+def test_a_change_reads_no_set_of_a_line_that_it_cannot_help(make) -> None:
+    def change() -> None:
+        world.end(next(passing))
+        world.run()
+
+    world, passing = make(), iter(("p0", "p1"))
+    for name in ("p0", "p1"):
+        world.put(*objects({"pods": {name: {"cpu": 1, "runs": "n", "queue": "a", "priority": 200}}}))
+    change()
+
+    assert sum(calls_to(change, Prechecks.sizes, Prechecks.of)) < FEW_SETS
+
+
+def test_a_smaller_job_that_joins_a_line_gets_the_room_that_the_others_cannot_use() -> None:
+    world = crowded()
+    world.end("r0")
+    world.submit("filler", cpu=15, queue="a")
+    world.settle()
+    world.submit("late", gpus=2, cpu=1, queue="b")
+    world.settle()
+    assert world.started == ["filler"]
+
+    world.end("r1")
+    world.run()
+
+    assert list(world.placed) == ["late"]
+
+
+def test_the_sets_of_a_line_are_grouped_anew_when_a_device_class_changes_what_they_want() -> None:
+    world = crowded()
+
+    world.put(*objects({"classes": {"other": {}}}))
+
+    assert calls_to(world.run, least_of) == [1]
+
+
+def test_the_messages_of_a_backlog_within_quota_follow_changes_of_nodes_in_turns() -> None:
+    world = short_of_nodes()
+
+    for number in range(8):
+        world.put(*objects({"nodes": {f"small{number}": {"cpu": 1}}}))
+        world.run(0.1)
+    assert len([name for name in world.turns if name != "h"]) < FEW_SETS
+
+    world.run(message_seconds(UNLIKE))
+    assert {said[:9] for name, said in world.says.items() if name != "h"} == {"0/9 nodes"}
+    assert len([name for name in world.turns if name != "h"]) < UNLIKE + FEW_SETS
+
+
+def test_a_job_of_such_a_backlog_starts_on_a_new_node_at_once() -> None:
+    world = short_of_nodes()
+
+    world.put(*objects({"nodes": {"new": {"gpus": 4, "cpu": 64}}}))
+    world.run()
+
+    assert "w0" in world.placed
+
+
+@pytest.mark.parametrize(("gpus", "victims"), [(1, []), (2, ["low"])])
+def test_jobs_within_their_quota_search_only_if_their_victims_could_be_enough(gpus: int, victims: list[str]) -> None:
+    pods = {"low": {"gpus": gpus, "queue": "b", "budget": "x"}, "rest": {"gpus": 8 - gpus, "queue": "a"}}
+    pods = {name: said | {"runs": "n", "cpu": 1} for name, said in pods.items()}
+    cluster = {"nodes": {"n": {"gpus": 8, "cpu": 64}}, "quotas": {"a": 8, "b": 8}, "budgets": {"x": 0}, "pods": pods}
+    eviction = EvictionSettings(budgets=BudgetPolicy.RESPECT)
+    world = Backlog(cluster, SchedulerSettings(reservation_seconds=-1, eviction=eviction))
+    put_off(world, 2, priority=1)
+    world.turns.clear()
+
+    world.put(*objects({"budgets": {"x": 1}}))
+    world.run(2)
+
+    assert (world.victims, bool(world.turns)) == (victims, bool(victims))
 
 
 def test_jobs_that_await_very_many_victims_are_not_all_tried_after_each_of_them() -> None:
