@@ -32,7 +32,7 @@ class ReadyJobs:
         self._attempts, self._reporting = attempts, reporting
         self._cluster, self._queue, self._equal = attempts.cluster, attempts.pods.queue, attempts.equal_jobs
         self._searches, self._deadlines = attempts.background.searches, attempts.background.deadlines
-        self._order = JobOrder(self._cluster, self._queue)
+        self._order = JobOrder(self._cluster, self._queue, self._searches.count_waiting)
 
     def allocate(self, now: float, limit: int, steps: int) -> Decisions:
         """Return what becomes of up to `limit` ready pods and their gangs. `search_policy` says when a call ends."""

@@ -4,7 +4,7 @@ Every decision changes a queue's dominant share, so pods are handed out one at a
 A cluster without Queues and groups needs none of this, and is served in batches from the scheduling queue.
 """
 
-from collections.abc import Container, Generator, Iterable, Iterator
+from collections.abc import Callable, Container, Generator, Iterable, Iterator
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
@@ -33,8 +33,9 @@ class JobOrder:
     Once one is refused, the others of its queue and user only go ahead of that queue's pods of lower priority.
     """
 
-    def __init__(self, cluster: Cluster, queue: SchedulingQueue) -> None:
-        self._cluster = cluster
+    def __init__(self, cluster: Cluster, queue: SchedulingQueue, deferred: Callable[[], int] = int) -> None:
+        """`deferred` returns how many pods await a search in the background."""
+        self._cluster, self._deferred = cluster, deferred
         self._queue = queue
         self._ready, self._delayed = queue.ready_by_queue, queue.delayed_by_queue
         self._positions = JobPositions(cluster)
@@ -165,7 +166,7 @@ class JobOrder:
         self._touched.clear()
         # A job within its quota gets room in any case. If its department is above its share, it would first wait for
         # all refusals of the other departments, which after a restart is the whole backlog.
-        is_behind = is_far_behind(len(self._queue.round.tried), self._queue.depth.ready)
+        is_behind = is_far_behind(len(self._queue.round.tried) + self._deferred(), self._queue.depth.ready)
         terms = table.tree.revision, is_behind
         if self._serving is None or self._serving_terms != terms:
             self._serving, self._serving_terms = ServingOrder(table, is_quota_first=is_behind), terms

@@ -9,6 +9,7 @@ from dra_cases.background_worlds import BackgroundWorld
 from dra_cases.gpu_clusters import objects
 from dra_scheduling.cycle.attempts.job_attempts import JobAttempts
 from dra_scheduling.cycle.events import SearchEnded
+from dra_scheduling.cycle.search_policy import LONG_ROUND
 
 BORROWERS = 12
 
@@ -88,3 +89,23 @@ def test_a_search_for_other_nodes_keeps_no_borrower_waiting() -> None:
     end_search(world)
 
     assert not world.scheduler.state.background.behind
+
+
+def test_a_job_within_quota_does_not_wait_until_a_whole_backlog_is_kept_behind_a_search(attempts: list[str]) -> None:
+    said = racks(" ".join(f"8:r{number // 4}" for number in range(6)))
+    teams = {"a": {"quota": 0, "parent": "x"}, **{name: {"quota": 4, "parent": "y"} for name in "bc"}}
+    said["quotas"] = {"own": 32, "x": 8, "y": 8, **teams}
+    said["groups"] = {"g": {"min": 8, "required": "rack", "queue": "own"}}
+    said["pods"] = {f"g{part}": members(size) | {"group": "g"} for part, size in enumerate(("4x3", "4x5"))}
+    said["pods"] |= {f"b{number}": {"gpus": 8, "queue": "b", "runs": f"n{number}"} for number in (4, 5)}
+    world = BackgroundWorld(said)
+    world.run()
+    assert len(world.searches.started) == 1
+    backlog = {f"low{number:03}": {"gpus": 1, "queue": "a"} for number in range(4 * LONG_ROUND)}
+    world.put(*objects({"pods": backlog | {"low-owed": {"gpus": 1, "queue": "c"}}}))
+
+    while "low-owed" not in attempts:
+        assert world.scheduler.backlog.ready
+        world.decide(100)
+
+    assert attempts.index("low-owed") < LONG_ROUND + 8
