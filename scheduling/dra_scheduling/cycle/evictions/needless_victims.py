@@ -4,7 +4,8 @@ Jobs search one after the other, and each takes the cheapest victims that are le
 pod or a whole gang, and leave room that would have done for an earlier one. So the earlier jobs are asked again, the
 last one first, since its victims are the dearest. A job gets other places only if that spares a victim and adds none.
 
-A victim goes all the same if a later job's evictions rest on it: that job awaits its room too, or needs its quota.
+A victim goes all the same if a later job's evictions rest on it: that job awaits its room too, needs its quota, or
+stops the rest of its gang.
 """
 
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
@@ -14,6 +15,7 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import grouped_by, summed
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.eviction_records import EvictionRecordSpec
 from dra_scheduling.model.crds.holds import MOVE, Hold
 from dra_scheduling.model.ids import ObjectKey
@@ -44,6 +46,18 @@ class UnwrittenPlan:
     def evicted(self) -> list[Occupant]:
         """The victims that run, and would stay without this plan."""
         return [one for one in self.found.pods if _runs(one) and not one.is_leaving]
+
+    @property
+    def stopped(self) -> set[JobKey]:
+        """The gangs that it evicts whole, or by subgroups. Members that were victims already are not listed again."""
+        whole = (unit for unit in self.found.units if unit.tier != FREE and (unit.occupants[1:] or not unit.is_surplus))
+        return {unit.job.key for unit in whole if not unit.job.is_evicted_singly}
+
+    @property
+    def is_local(self) -> bool:
+        """Whether all its victims go for one pod's room on their own node, so that room elsewhere replaces none."""
+        is_plain = len(self.places) == 1 and not (self.found.moves or self.job.is_over_limit)
+        return is_plain and all(one.node == self.places[0].node for one in self.evicted)
 
 
 Replacement = list[tuple[UnwrittenPlan, Victims]]
@@ -79,19 +93,21 @@ class NeedlessVictims:
         """Return the plans whose victims may be needless, the last one first."""
         occupants.refresh()
         path, found = self._cluster.queues.path, list[Doubt]()
-        with_room, with_devices, reclaiming = set[str](), set[str](), set[str]()
+        with_room, with_devices, reclaiming, stopped = set[str](), set[str](), set[str](), set[JobKey]()
         for plan in filter(self._stands, reversed(self._plans)):
             placed, victims = occupants.of(one.pod for one in plan.places), plan.evicted
             queues = {one.job.queue for one in victims}
             # Nearly every victim leaves some cpu or memory over, which does not help a job that lacks devices.
             nodes = with_devices if _weight(placed) and _weight(victims) else with_room
-            if victims and nodes and all(reclaiming.isdisjoint(path(queue)) for queue in queues):
+            may_stay = stopped.isdisjoint(one.job.key for one in victims)
+            if victims and nodes and may_stay and all(reclaiming.isdisjoint(path(queue)) for queue in queues):
                 found.append(Doubt(plan, any(one.node in nodes for one in plan.places)))
             for node, has_devices in _left_over(plan, placed):
                 with_room.add(node)
                 with_devices.update((node,) if has_devices else ())
             # This job's right to another queue's pods may rest on what its own side loses to earlier plans.
             reclaiming.update(one for queue in queues for one in path(plan.job.job.queue) if one not in path(queue))
+            stopped |= plan.stopped
         return found
 
     def replacements(
@@ -108,7 +124,7 @@ class NeedlessVictims:
                     yield found
                     continue
                 in_vain.add(key)
-            if not group[1:] and (fewer := self._with_fewer(plan, find_victims)):
+            if not group[1:] and (is_nearby or not plan.is_local) and (fewer := self._with_fewer(plan, find_victims)):
                 yield [(plan, fewer)]
 
     def records_left_by(self, ended: UnwrittenPlan) -> dict[ObjectKey, EvictionRecordSpec]:

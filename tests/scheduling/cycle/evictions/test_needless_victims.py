@@ -9,7 +9,7 @@ from dra_scheduling.cycle.evictions.needless_victims import NeedlessVictims
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.metadata.run_limit import RUN_LIMIT
-from dra_scheduling.victims.actions import find_room
+from dra_scheduling.victims.actions import find_room, find_victims
 
 HOUR = 3600
 B, URGENT = {"queue": "b", "started": 60}, {"queue": "a", "priority": 9}
@@ -101,6 +101,25 @@ def test_a_victim_goes_whose_quota_gave_a_later_job_its_right():
     assert outcome(world) == (["large", "own"], {"w0": "m", "w1": "n"})
 
 
+def test_a_surplus_member_goes_if_a_later_job_evicts_the_rest_of_its_gang():
+    pods = {f"g{at}": {"group": "g", "runs": "n", "gpus": 2, "started": 99} for at in range(2)}
+    pods |= {"surplus": {"group": "g", "runs": "m", "gpus": 1, "started": 60}}
+    pods |= {"w0": {**URGENT, "gpus": 1}, "w1": {"queue": "a", "gpus": 3}}
+    world = world_of({"m": 1, "n": 4}, pods, groups={"g": {"min": 2, "queue": "b"}})
+    assert outcome(world) == (["g0", "g1", "surplus"], {"w0": "m", "w1": "n"})
+
+
+def test_it_stays_if_the_later_job_takes_only_another_surplus_member():
+    pods = {
+        "oldest": {"group": "g", "runs": "o", "gpus": 1, "started": HOUR},
+        "large": {"group": "g", "runs": "n", "gpus": 4, "started": 99},
+        "small": {"group": "g", "runs": "m", "gpus": 1, "started": 60},
+    }
+    pods |= {"w0": {**URGENT, "gpus": 1}, "w1": {"queue": "a", "gpus": 3}}
+    world = world_of({"m": 1, "n": 4, "o": 1}, pods, groups={"g": {"min": 1, "queue": "b"}})
+    assert outcome(world) == (["large"], {"w0": "n", "w1": "n"})
+
+
 def test_a_job_that_is_spared_does_not_count_as_evicted_for_its_overrun():
     quotas = {"a": 32, "b": {"quota": 0, "spec": {"maxRunTime": "1h"}}}
     overrun = {**B, "started": 2 * HOUR, "metadata": {"annotations": {RUN_LIMIT: "1h"}}}
@@ -130,6 +149,20 @@ def test_equal_jobs_share_one_second_look_and_need_none_where_nothing_is_left_ov
     world = world_of({f"n{at}": 4 for at in range(6)}, pods)
     assert calls_to(world.run, find_room) == [searches]
     assert len(world.victims) == 6
+
+
+def test_a_pod_with_several_victims_does_not_search_again_for_room_on_other_nodes():
+    pods = {f"v{at}": {**B, "runs": f"n{at // 2}", "gpus": 2} for at in range(12)}
+    pods |= {f"w{at}": {**URGENT, "gpus": 3} for at in range(6)}
+    world = world_of({f"n{at}": 4 for at in range(6)}, pods)
+    assert calls_to(world.run, find_room, find_victims) == [1, 6]
+
+
+def test_a_pod_spares_one_of_its_victims_for_room_on_its_own_node():
+    pods = {name: {**B, "runs": "n", "gpus": 1, "started": age} for name, age in (("young", 60), ("old", HOUR))}
+    pods |= {"large": {**B, "runs": "n", "gpus": 4, "priority": 1}}
+    pods |= {"w0": {**URGENT, "gpus": 2}, "w1": {"queue": "a", "gpus": 3}}
+    assert outcome(world_of({"n": 6}, pods)) == (["large", "young"], {"w0": "n", "w1": "n"})
 
 
 def test_the_promises_go_out_despite_a_defect_in_the_second_look(monkeypatch):
