@@ -142,12 +142,15 @@ class NodeFailures:
                 if failed.node in self.doubts:
                     self.doubts[failed.node] = replace(self.doubts[failed.node], proven=failed)
         if pod.status.phase == "Running":
-            if self.machines:
-                self.machines.started(fellows_of(pod), node, source, seconds_of(pod.bound_at))
-            if source:
-                self.source_doubts.started(controller_name(pod), source, seconds_of(pod.bound_at))
+            self._started(pod, source)
         if (doubt := self.doubts.get(node)) is not None and _disproves(pod, doubt):
             del self.doubts[doubt.node]
+
+    def take_over(self, pods: Iterable[Pod]) -> None:
+        """Let the running ones of these pods disprove failures. A new scheduler may have seen them before those."""
+        for pod in pods if self.machines or self.source_doubts else ():
+            if pod.status.phase == "Running":
+                self._started(pod, self._source_of(pod.spec.node_name))
 
     def forget_node(self, name: str) -> None:
         """Give the next node of that name a fresh start."""
@@ -229,6 +232,12 @@ class NodeFailures:
         paused = {*self.rejections.avoiding(), *self.machines.by_controller}
         pauses = (end for one in paused for end in self._pause(one) if end > self.machines.now)
         return min(filter(None, (self.rejections.next_end(), self.binds.next_end(), *pauses)), default=None)
+
+    def _started(self, pod: Pod, source: MachineSource | None) -> None:
+        if self.machines:
+            self.machines.started(fellows_of(pod), pod.spec.node_name, source, seconds_of(pod.bound_at))
+        if source:
+            self.source_doubts.started(controller_name(pod), source, seconds_of(pod.bound_at))
 
     def _pause(self, fellows: Concerned) -> PurchasePause:
         return self.machines.pause(fellows, self.rejections.suspect_since(fellows))

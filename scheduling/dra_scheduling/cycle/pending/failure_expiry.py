@@ -43,6 +43,11 @@ class FailureExpiry(LoopPart):
             "rejections_time": now if any(known) else None,
         }
 
+    def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
+        """Judge the failures by all running pods, whatever the order in which they were seen."""
+        if is_leading:
+            self._failures.take_over(self._cluster.placements.pods.values())
+
     def advance(self, now: float) -> ClusterEvent | None:
         """Let time pass, and wake pods if a node has opened."""
         if not (self._failures.has_any or self._failures.source_doubts):

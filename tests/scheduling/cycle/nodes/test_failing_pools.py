@@ -397,6 +397,39 @@ def test_a_new_machine_that_starts_the_second_replica_counts_against_no_pool():
     assert world.purchases == "a/t a/t"
 
 
+def begin_to_delete_rejected(world):
+    [pod] = (one for one in world.pods if one.is_rejected)
+    world.put(replace(pod, metadata=replace(pod.metadata, deletion_timestamp=time_of(world.now))))
+
+
+def restart_with_rejected_last(world):
+    world.restart(sorted(world.objects, key=lambda one: isinstance(one, Pod) and one.is_rejected))
+
+
+def restart_with_nodes_last(world):
+    world.restart(sorted(world.objects, key=lambda one: isinstance(one, Node)))
+
+
+@pytest.mark.parametrize(
+    "then", [begin_to_delete_rejected, restart_with_rejected_last, restart_with_nodes_last, FailingSupply.resume]
+)
+def test_a_rejected_pod_that_is_left_over_does_not_count_again(then):
+    world = FailingSupply("a b", "a", pods={"p": REPLICA})
+    while not world.replaced:
+        play_replicas(world, ADMISSION, 1, keeps_pods=True)
+    world.refusing, world.failing = set(), set()
+    assert play_replicas(world, ADMISSION, 30)
+    world.run(3600)
+
+    then(world)
+    world.run()
+    assert not list(world.scheduler.cluster.failures.source_doubts)
+    world.put(*objects({"pods": {"more": REPLICA}}))
+
+    assert play_replicas(world, ADMISSION, 60)
+    assert world.purchases == "a/t a/t"
+
+
 def test_an_outage_of_all_binds_counts_against_no_pool_once_it_is_over():
     world = FailingSupply("a b", "", nodes=OLD_NODES, pods={"p": REPLICA})
     world.bad.update(OLD_NODES)
