@@ -16,9 +16,7 @@ from typing import NamedTuple
 from dra_scheduling.basics.mappings import grouped_by, summed
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.crds.eviction_records import EvictionRecordSpec
 from dra_scheduling.model.crds.holds import MOVE, Hold
-from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.state.assignments import Assignment, Refused
 from dra_scheduling.state.planned_placements import as_promise
 from dra_scheduling.victims.eviction_units import FREE
@@ -39,8 +37,6 @@ class UnwrittenPlan:
     refused: Sequence[Refused]
     lent: Mapping[str, Hold]
     places: Sequence[Assignment]
-    records: Mapping[ObjectKey, EvictionRecordSpec]
-    """The EvictionRecords of the victims, as they were before."""
 
     @cached_property
     def evicted(self) -> list[Occupant]:
@@ -126,12 +122,6 @@ class NeedlessVictims:
                 in_vain.add(key)
             if not group[1:] and (is_nearby or not plan.is_local) and (fewer := self._with_fewer(plan, find_victims)):
                 yield [(plan, fewer)]
-
-    def records_left_by(self, ended: UnwrittenPlan) -> dict[ObjectKey, EvictionRecordSpec]:
-        """Return the earlier records of a plan's victims, except for the jobs that lose a pod to another plan."""
-        sharing = (one for one in self._plans if not ended.records.keys().isdisjoint(one.records))
-        others = {key for one in filter(self._stands, sharing) for key in one.records}
-        return {key: spec for key, spec in ended.records.items() if key not in others}
 
     def _stands(self, plan: UnwrittenPlan) -> bool:
         """Whether the job still has these promises."""
