@@ -183,6 +183,14 @@ def stopping_beside_no_queue(count, **terms):
     return [*cluster, *pods, *waiting("later", "a", *later, may_evict=False), *ONE_GPU, *evicting("chat0"), *bound]
 
 
+def stopping_for_two(*others, **terms):
+    """Return how a service stops for one pod, and a second gets the rest of its room. Jobs of these sizes stay."""
+    pods = *running("chat", "b", 4, serves=True), *running("old", "b", *others, on="m")
+    cluster = SECOND._replace(gpus=sum(others)), A._replace(quota=4), B._replace(quota=0)
+    new = *NEW, *waiting("heir", terms.pop("queue", "a"), 2, **terms), ev.Nominated("heir0", "n")
+    return [*cluster, *pods, *new, *evicting("chat0"), ev.Bound("heir0", "n")]
+
+
 def awaiting(seconds, **terms):
     """Return how new0 waits for a pod that is terminating anyway, beside a borrower with these terms."""
     pods = *running("slow", "b", 2, grace=seconds), *running("old", "b", 2, **terms), ev.Deleted("slow0")
@@ -232,6 +240,9 @@ PLANTED = {
     "a gang goes whose lost members got no places in the free room": ("quota", short_of_members(2, pause=5)),
     "a gang goes whose lost members got one place": ("quota", short_of_members(2, freed=1)),
     "a service stops though two other victims leave their queue its share": ("outage", stopping_beside_a_victim(5)),
+    "a service stops for two pods though two jobs would do": ("outage", stopping_for_two(2, 2)),
+    "one job would do, and the second pod is above its quota": ("outage", stopping_for_two(2, queue="b")),
+    "one job would do, and the second pod may not evict": ("outage", stopping_for_two(2, may_evict=False)),
     "a service stops where another one's spare worker would do": (
         "outage",
         [*BORROWING_SERVICE, *running("ray", "b", 0, 1, 1, minimum=1, serves=True), *ONE_GPU, *evicting("chat0")],
@@ -392,6 +403,7 @@ RIGHT = {
     "a service stops whose place the other victim would reclaim": stopping(),
     "it would do so because its queue loses another pod as well": stopping_beside_a_victim(4),
     "work without a Queue would reclaim a stopped service's place": stopping_beside_no_queue(4),
+    "a service stops for two pods, and the only job has room for one": stopping_for_two(2),
     "its surplus does not raise its share": paying_a_surplus(3),
     "nor does a raised minimum": paying_a_surplus(3, ev.Needs("old", {"": 3}), 10),
     "a promised leader's worker takes its queue above the quota": beside_a_leader(3),

@@ -29,6 +29,13 @@ WORLDS = {
         *[("restart", "")] * 2,
         Wish("new", "Job", "a", gpus=2),
     ),
+    "a job stays beside a service that stops for the second of two replicas in any case": world(
+        (NodeSet("n0", 2), NodeSet("n1", 4)),
+        (QueueSet("a", 6), QueueSet("b", 0)),
+        Wish("web", "Deployment", "b", gpus=4),
+        Wish("job", "Job", "b", gpus=2),
+        Wish("new", "Deployment", "a", gpus=2, size=2),
+    ),
     "a gang's raised minimum does not raise its queue's fair share": Plan(
         TWO_NODES,
         (QueueSet("a", 4), QueueSet("b", 1), QueueSet("c", 3)),

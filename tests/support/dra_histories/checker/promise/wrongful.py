@@ -25,6 +25,7 @@ from dra_histories.checker.promise.grants import Grants, asks_to_be_safe, core_o
 from dra_histories.checker.promise.late import (
     is_within_quota,
     later_sizes,
+    may_evict,
     placed_beside,
     quota_left,
     room_behind_earlier_jobs,
@@ -321,6 +322,10 @@ class Decision:
             yield "quota", f"{names(fallen)} leave a queue below its quota", terms
 
     @property
+    def nominees(self) -> list[Member]:
+        return self._own
+
+    @property
     def unmoved(self) -> list[Member]:
         """The victims that are given no other place."""
         return [one for one in self._victims if one not in self._wrongs.moved]
@@ -371,6 +376,8 @@ class Decision:
 
         if (found := beside([])) is None:
             return None
+        if self._heirs and (found := (both := self._beside([], terms, self._heirs)) and both.victims()) is None:
+            return None
         # The places of other jobs are fixed, but on nodes that the history does not tell yet.
         nodes = [one for one in self._books.nodes.values() if not one.is_cordoned]
         if len(nodes) ** len(self._for_others) > MOST_WAYS:
@@ -378,15 +385,31 @@ class Decision:
         ways = product(*([one.name for one in nodes if one.gpus >= size] for size in self._for_others))
         return found if all(beside(way) is not None for way in ways if way) else None
 
-    def _beside(self, nodes: Sequence[str], terms: Terms) -> Borrowed | None:
-        """Return the search if the places of other jobs are on these nodes, or without nodes wherever they suit."""
+    @cached_property
+    def _heirs(self) -> list[Member]:
+        """The pods that are promised a place on its victims' nodes at this moment, and have no victims of their own.
+
+        Only those count that are owed a start. A plan without room for them would only leave the harm to them.
+        """
+        books, quotas, nodes = self._books, self._wrongs.quotas, {one.node for one in self._victims}
+        deciding = {pod for one in self._wrongs.decisions for pod in one.nominees}
+        new = (one for one in books.promised if one.nomination[0] == books.now and one.nomination[1] in nodes)
+        heirs = (one for one in new if one not in deciding and may_evict(books, one.gang.workload))
+        return [one for one in heirs if is_within_quota(books, quotas, Ask(one.gang, [one.made.gpus]), [one])]
+
+    def _beside(self, nodes: Sequence[str], terms: Terms, heirs: Sequence[Member] = ()) -> Borrowed | None:
+        """Return the search if the places of other jobs are on these nodes, or without nodes wherever they suit.
+
+        It finds places for the `heirs` too.
+        """
         books, quotas = self._books, self._wrongs.quotas
-        room = room_behind_earlier_jobs(books, quotas, self._ask, self._own, self._others)
+        room = room_behind_earlier_jobs(books, quotas, self._ask, [*self._own, *heirs], self._others)
         if not room:
             return None
         for node, size in zip(nodes, self._for_others, strict=False):
             room.keep(node, size)
-        room.ask = room.ask._replace(sizes=[*self._ask.sizes, *self._for_others[len(nodes) :]])
+        more = [*self._for_others[len(nodes) :], *(one.made.gpus for one in heirs)]
+        room.ask = room.ask._replace(sizes=[*self._ask.sizes, *more])
         return Borrowed(books, quotas, self._wrongs.grants, room, terms)
 
     def _would_pass_on(self, pod: Member, gone: list[Member]) -> bool:
