@@ -98,6 +98,7 @@ def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult)
         grounds=dict(sorted(found.grounds.items())),
         later=tuple(sorted(found.later)),
         outages=len(found.outages),
+        damage=found.damage,
         spared=dict(found.spared),
         pods_on={one.node: _pods_on(occupants.cluster, one.node) for one in found.assignments},
         steps=result.steps,
@@ -191,6 +192,7 @@ def checked_victims(
         moves=moves,
         spared=found.spared,
         outages=outages,
+        damage=found.damage,
         grounds=_old_grounds(preemptor, found, pods) if found.grounds is None else found.grounds,
         later=frozenset(found.later),
     )

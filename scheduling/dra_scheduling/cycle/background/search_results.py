@@ -59,6 +59,7 @@ class FoundVictims(Value, frozen=True, kw_only=True):
     """The replicas that move in their turn."""
     outages: int | None = None
     """How many services lose their last ready replica; None in old recordings."""
+    damage: tuple[int, ...] = ()
     spared: dict[str, int] = field(default_factory=dict)
     pods_on: dict[str, str] = field(default_factory=dict)
     room: tuple[int, ...] = ()

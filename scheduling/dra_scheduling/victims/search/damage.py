@@ -68,6 +68,12 @@ class VictimPlan(NamedTuple):
         """Whether it does damage that is `GRAVE`."""
         return any(getattr(self.damage, name) for name in GRAVE)
 
+    @property
+    def weighty_damage(self) -> tuple[int, ...]:
+        """The fields of its damage up to the last grave one, or nothing if all of them are zero."""
+        fields = self.damage[: Damage._fields.index(GRAVE[-1]) + 1]
+        return tuple(map(int, fields)) if any(fields) else ()
+
 
 def plan_of(cluster: Cluster, job: Preemptor, rights: Rights, found: Victims, now: float) -> VictimPlan:
     """Return the victims with their damage."""

@@ -96,6 +96,8 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
     """By UID, the `EvictionDetail` that the final check has found."""
     missing_nodes: tuple[str, ...] = ()
     """Is given if a victim goes because they are missing."""
+    damage: tuple[int, ...] = ()
+    """The `weighty_damage` of its plan, which the search could not avoid."""
 
     @property
     def cause(self) -> str:

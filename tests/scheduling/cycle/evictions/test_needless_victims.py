@@ -120,6 +120,77 @@ def test_it_stays_if_the_later_job_takes_only_another_surplus_member():
     assert outcome(world) == (["large"], {"w0": "n", "w1": "n"})
 
 
+LAST_RESORTS = {
+    "a service": ({**B, "replicaOf": "chat"}, {}),
+    "a budget": ({**B, "budget": "guard"}, {"budgets": {"guard": 0}}),
+    "own work": ({"queue": "a", "started": 60}, {}),
+}
+
+
+def with_last_resort(kind, gpus, jobs, sizes, **limited):
+    """Return a node for each job, one with a pod that goes only as the last resort, and w0, w1, ... in their order.
+
+    The `limited` pods may use only the nodes that are named.
+    """
+    words, more = LAST_RESORTS[kind]
+    pods = {name: {**B, "runs": name, "gpus": size} for name, size in jobs.items()}
+    pods["last"] = {**words, "runs": "last", "gpus": gpus}
+    pods |= {f"w{at}": {"queue": "a", "gpus": size, "priority": 9 - at} for at, size in enumerate(sizes)}
+    for name, nodes in limited.items():
+        terms = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "name", "operator": "In", "values": nodes}]}]}
+        pods[name]["spec"] = {"affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}}}
+    return world_of(jobs | {"last": gpus}, pods, **more)
+
+
+@pytest.mark.parametrize("kind", LAST_RESORTS)
+def test_a_victim_stays_beside_a_last_resort_that_one_of_two_pods_needs_in_any_case(kind):
+    assert outcome(with_last_resort(kind, 4, {"job": 2}, (2, 2))) == (["last"], {"w0": "last", "w1": "last"})
+
+
+@pytest.mark.parametrize("kind", LAST_RESORTS)
+def test_a_spared_victim_goes_in_place_of_a_later_last_resort(kind):
+    world = with_last_resort(kind, 2, {"job": 2, "large": 4}, (1, 2, 3), w1=["job", "last"])
+    assert outcome(world) == (["job", "large"], {"w0": "large", "w1": "job", "w2": "large"})
+
+
+@pytest.mark.parametrize("kind", LAST_RESORTS)
+def test_it_does_so_if_the_pod_that_spared_it_has_another_victim(kind):
+    world = with_last_resort(kind, 4, {"job": 2, "other": 3}, (2, 2), w1=["job", "last"])
+    assert outcome(world) == (["job", "other"], {"w0": "other", "w1": "job"})
+
+
+def test_a_pod_above_its_quota_gives_up_the_room_that_a_last_resort_would_have_left_over():
+    pods = {name: {**B, "runs": name, "gpus": size} for name, size in (("job", 2), ("large", 4))}
+    pods["last"] = {**B, "runs": "last", "gpus": 4, "replicaOf": "chat"}
+    on = {name: {"spec": {"nodeSelector": {name: ""}}} for name in ("x", "y", "z")}
+    pods |= {"w0": {**URGENT, "gpus": 1, **on["x"]}, "w1": {**URGENT, "priority": 8, "gpus": 2, **on["y"]}}
+    pods |= {"w2": {"queue": "a", "gpus": 3, **on["x"]}, "above": {"queue": "c", "gpus": 2, **on["z"]}}
+    labels = {"job": "xy", "large": "x", "last": "yz"}
+    nodes = {name: {"gpus": pods[name]["gpus"], "labels": dict.fromkeys(its, "")} for name, its in labels.items()}
+    world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"a": 6, "b": 0, "c": 0}, "pods": pods}))
+    world.run()
+    assert (sorted(world.victims), sorted(world.requests)) == (["job", "large"], ["w0", "w1", "w2"])
+
+
+def test_a_pod_takes_the_room_that_a_spared_move_has_held_and_leaves_its_victim_to_the_pod_that_needs_it():
+    pods = {"small": {**B, "runs": "m", "gpus": 1, "moves": True}, "large": {**B, "runs": "m", "gpus": 2}}
+    pods |= {"fixed": {"queue": "a", "runs": "n", "gpus": 1, "priority": 9}}
+    pods |= {"w0": {**URGENT, "gpus": 2}, "w1": {"queue": "a", "gpus": 1}}
+    world = world_of({"m": 4, "n": 2}, pods)
+    world.run()
+    assert "waiting for the eviction of default/large" in world.says["w0"]
+    assert outcome(world)[0] == ["large"]
+
+
+def test_a_job_that_is_spared_has_no_record():
+    pods = {f"g{at}": {"group": "g", "runs": "m", "gpus": 1, "started": 60} for at in range(2)}
+    pods |= {"large": {**B, "runs": "n", "gpus": 4}, "w0": {**URGENT, "gpus": 1}, "w1": {"queue": "a", "gpus": 3}}
+    pods["large"]["priority"] = 1
+    world = world_of({"m": 2, "n": 4}, pods, groups={"g": {"min": 2, "queue": "b"}})
+    world.run()
+    assert (world.victims, [one for one in world.objects if isinstance(one, EvictionRecord)]) == (["large"], [])
+
+
 def test_a_job_that_is_spared_does_not_count_as_evicted_for_its_overrun():
     quotas = {"a": 32, "b": {"quota": 0, "spec": {"maxRunTime": "1h"}}}
     overrun = {**B, "started": 2 * HOUR, "metadata": {"annotations": {RUN_LIMIT: "1h"}}}
