@@ -17,6 +17,7 @@ from dra_scheduling.jobs.members.cpu_jobs import is_foreign_launcher
 from dra_scheduling.jobs.members.membership import has_completed
 from dra_scheduling.jobs.run_times import overlong_seconds, queue_run_times, too_long_refusal
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.metadata.run_limit import SINCE, run_limit
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.queue_tree import QueueRunTimes
@@ -185,7 +186,11 @@ class RunLimits:
         return self._jobs.with_devices(members) or members
 
     def _of_members(self, job: Job) -> str | None:
-        members = [pod for pod in self._members(job) if not self._jobs.is_left_over(pod)]
+        jobs = self._jobs
+        members = [pod for pod in self._members(job) if not jobs.is_left_over(pod)]
+        # A pod that we did not bind has no limit. If it runs ahead of the workers, they must not take that over.
+        best = max(map(jobs.device_rank, (*members, *(one.template for one in jobs.later_members(job)))), default=0)
+        members = [pod for pod in members if kept_queue(pod) or jobs.device_rank(pod) == best]
         running = self._deciding(list(filter(_runs, members)))
         unlimited = [pod for pod in members if has_completed(pod) and not _annotated(pod)]
         if not all(map(_annotated, self._deciding(running + unlimited) if unlimited else running)):

@@ -359,9 +359,17 @@ def test_a_launcher_of_another_scheduler_stays_and_does_not_shield_its_workers()
     assert sorted(world.victims) == ["w1", "w2"]
 
 
-def test_workers_get_the_limit_although_such_a_launcher_runs_without_it():
-    world = world_of({"launcher": LAUNCHER, "w1": MEMBER, "w2": MEMBER}, groups={"g": {"min": 3, "queue": "own"}})
-    assert limits(world) == {"w1": "2h", "w2": "2h"}
+@pytest.mark.parametrize("asks", [{}, {"rdma/hca": 1}, {"nvidia.com/hostdev": 1}], ids=["cpu", "network", "device"])
+@pytest.mark.parametrize("scheduler", ["other", "dra-scheduler"], ids=["foreign", "created on its node"])
+def test_workers_get_the_limit_although_such_a_launcher_runs_without_it(asks, scheduler):
+    pods = {"launcher": LAUNCHER | {"asks": asks, "scheduler": scheduler}, "w1": MEMBER, "w2": MEMBER}
+    assert limits(world_of(pods, groups={"g": {"min": 3, "queue": "own"}})) == {"w1": "2h", "w2": "2h"}
+
+
+def test_they_get_none_after_a_launcher_that_was_bound_before_the_queue_had_a_maximum():
+    launcher = LAUNCHER | {"scheduler": "dra-scheduler", "metadata": {"annotations": {KEPT_QUEUE: "own"}}}
+    world = world_of({"launcher": launcher, "w1": MEMBER, "w2": MEMBER}, groups={"g": {"min": 3, "queue": "own"}})
+    assert limits(world) == {"w1": "", "w2": ""}
 
 
 @pytest.mark.parametrize(
