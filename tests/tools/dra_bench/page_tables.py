@@ -139,6 +139,7 @@ BINDS = (
     *_rounded("pods/s"),
     Column("ratio", _ratio, needs="at most"),
     Column("range", _tenths),
+    Column("at most", _tenths),
     Column("writes a pod", _tenths),
     *_rounded("CPU ms a pod"),
 )
