@@ -224,7 +224,16 @@ def behind(*sizes, **terms):
     return [SECOND, A._replace(quota=6), *own, *first, *waiting("new", "a", 1, **terms)]
 
 
+def evicting_behind(seconds):
+    """Return how a gang takes one place on a node that its queue has had reserved for so long, and one elsewhere."""
+    pods = *running("old", "b", 4), *running("small", "b", 1, on="m"), *running("own", "a", 3, on="m")
+    first = *waiting("big", "a", 3, 3, minimum=2), reserved("big0"), seconds
+    new = *waiting("new", "a", 1, 1, minimum=2), ev.Nominated("new1", "m"), *evicting("old0", "small0")
+    return [SECOND, A._replace(quota=8), B._replace(quota=0), *pods, *first, *new, ev.Bound("new1", "m")]
+
+
 PLANTED = {
+    "a gang that nobody holds back yet leaves reserved room unused": ("needless", evicting_behind(3600)),
     "a budget keeps borrowed GPUs": ("late", [*GUARDED, *NEW]),
     "a budget is broken where another borrower would do": (
         "budget",
@@ -390,6 +399,7 @@ PLANTED = {
     ),
 }
 RIGHT = {
+    "a gang that is held back leaves reserved room unused": evicting_behind(7200),
     "a sibling's other model fills the limit against a team that borrows in sum": in_a_full_department(2),
     "a placeholder puts no job of its queue above quota": beside_own_pod(-10),
     "a later pod displaces a member that is larger than itself": beside_a_displaced_gang(2),

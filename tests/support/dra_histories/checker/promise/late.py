@@ -103,7 +103,7 @@ def _is_earlier(books: Books, one: Gang, other: Gang) -> bool:
     return came <= max(pod.created_at for pod in other.members) + ROUNDING
 
 
-def _is_held_back(books: Books, quotas: Quotas, ask: Ask) -> bool:
+def is_held_back(books: Books, quotas: Quotas, ask: Ask) -> bool:
     """Whether an earlier job of its queue has waited for two hours, has reserved, and fits the quota or `_is_alone`.
 
     That holds back no higher priority, and no job that leaves it its quota. Its nodes are closed to that one anyway.
@@ -264,7 +264,7 @@ class Lateness:
             room := room_behind_earlier_jobs(books, quotas, ask, own)
         ):
             return None
-        if _is_held_back(books, quotas, ask):
+        if is_held_back(books, quotas, ask):
             return None
         later = [size for one in _other_nominees(books, ask) for size in later_sizes(one)]
         room.ask = room.ask._replace(sizes=[*ask.sizes, *later])

@@ -23,6 +23,7 @@ from dra_histories.checker.promise.borrowed import (
 )
 from dra_histories.checker.promise.grants import Grants, asks_to_be_safe, core_of, pieces_of
 from dra_histories.checker.promise.late import (
+    is_held_back,
     is_within_quota,
     later_sizes,
     may_evict,
@@ -489,7 +490,8 @@ class Decision:
             room.keep(node, amount)
         for pod in self._displaced_by_others():
             room.keep(pod.nomination[1], max(pod.made.gpus - self._promised_to_others(pod.nomination[1]), 0))
-        for node in () if self.is_within_quota else promised & reserved.keys():
+        may_pass = self.is_within_quota and not is_held_back(books, wrongs.quotas, self._ask)
+        for node in () if may_pass else promised & reserved.keys():
             # It may share a reserved node only if that leaves the reserving job its room.
             room.keep(node, gpus(one for one in reserved[node].members if not (one.node or one.is_nominated)))
         return room.fits(gone)
