@@ -4,7 +4,7 @@ import pytest
 
 from dra_guarantee.judge import judge
 from dra_histories.checker.events import MOVED as MOVE
-from dra_histories.checker.events import Bound, Evicted, NodeSet, QueueSet
+from dra_histories.checker.events import UNLIMITED, Bound, Evicted, NodeSet, QueueSet
 from dra_histories.plans import RIVAL, Plan, Rival, Step, Wish
 
 TWO_NODES = NodeSet("n0", 4), NodeSet("n1", 4)
@@ -716,3 +716,16 @@ def test_a_service_stops_at_once_if_a_second_spare_replica_would_come_back_for_i
 
     assert found == []
     assert sorted(one.pod for one in evictions(history)) == ["four-3", "lone-0"]
+
+
+@pytest.mark.parametrize(
+    "service",
+    [Wish("web", "LWS", "b", size=2), *(Wish("web", kind, "b", gpus=2) for kind in ("Deployment", "StatefulSet"))],
+)
+def test_a_service_stays_that_is_too_large_for_the_other_victims_to_reclaim(service):
+    queues = QueueSet("a", 4), QueueSet("b", 0), QueueSet("default-queue", UNLIMITED)
+    story = service, Wish("sweep", "Job", "default-queue", size=5), Wish("new", "Pod", "a", gpus=2)
+
+    history, found = judge(world((NodeSet("n0", 4),), queues, *story))
+
+    assert (found, sorted(one.pod for one in evictions(history))) == ([], ["sweep-0-0", "sweep-1-1"])

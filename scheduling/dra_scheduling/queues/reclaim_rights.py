@@ -607,6 +607,21 @@ class Aftermath:
         is_owed = back._is_within(own) and back.is_owed_by_all(victim_queue)
         return is_owed and not self._is_within(payer)
 
+    def is_too_large_for(self, victim_queue: str, size: int, queue: str, gpus: int, back: Aftermath) -> bool:
+        """Whether a victim of this size that borrows once it is `back` could not take a job with these GPUs.
+
+        The queue's side would lose no less of its share than all others gain (`share_balance`). A no is no proof.
+        """
+        table, tree = self._table, self._table.tree
+        own, payer = tree.diverging_ancestors(victim_queue, queue)
+        if not (size and gpus) or tree.models.with_quota:
+            return False
+        if any(back._room(one, GPU, table.deserved) >= 0 for one in (own, tree.leaf(victim_queue))):
+            return False
+        others = ((one, share) for one, share in table.shares[GPU].items() if payer not in tree.path(one))
+        gain = size + sum(max(share - back._used(one).get(GPU, 0), 0) for one, share in others)
+        return gpus + self._room(payer, GPU, table.entitled) >= gain
+
     def could_reclaim_gpus(self, victim_queue: str, size: int, queue: str, place: Amounts) -> bool:
         """Whether a victim with GPUs of this size could reclaim a `place` of the queue, by the model of that place.
 

@@ -245,4 +245,5 @@ def _is_too_dear_for_service(
 
     if any(mine > theirs for mine, theirs in zip(dearer(other.victims), dearer(first.victims), strict=True)):
         return True
-    return bool((reclaim := reclaim_of(other.rights)) and reclaim.would_be_reclaimed(spared, other.victims.lost))
+    reclaim = reclaim_of(other.rights)
+    return bool(reclaim and reclaim.would_be_reclaimed(spared, first.victims.units, other.victims.lost))
