@@ -24,6 +24,7 @@ from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
 from dra_scheduling.cycle.pending.queue_state import IdleNode, QueueEntry
 from dra_scheduling.cycle.pending.waiting_sets import WaitingLine, WaitingSet, WaitingSets
+from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import POD_STEPS, UNFINISHED_SECONDS
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
@@ -87,8 +88,8 @@ class SizeGroup(NamedTuple):
 class Prechecks:
     """The prechecks for the first jobs of sets. Sets that differ only in part share that part of the answer."""
 
-    def __init__(self, cluster: Cluster, preemption: Preemption, idle: IdleRoom) -> None:
-        self._cluster, self._preemption, self._idle = cluster, preemption, idle
+    def __init__(self, cluster: Cluster, preemption: Preemption, idle: IdleRoom, reporter: CycleReporter) -> None:
+        self._cluster, self._preemption, self._idle, self._reporter = cluster, preemption, idle, reporter
         self._freeable: dict[frozenset[VictimAttributes], dict[str, IdleNode]] = {}
         self._leaving: dict[Hashable, frozenset[VictimAttributes] | None] = {}
         """By line, the attributes of the terminating pods if its jobs can evict nobody, else None."""
@@ -134,8 +135,9 @@ class Prechecks:
         if (found := self._sizes.get(equal.key.pods)) is None:
             try:
                 ask = self._ask(equal)
-            except Exception:  # noqa: BLE001  the attempt meets the same defect, and reports it for this job alone
-                ask = None
+            except Exception as error:  # noqa: BLE001  without sizes, no count rules the set out
+                self.report_defect(equal, error)
+                return ()
             if ask is None:
                 return ()
             found = self._sizes[equal.key.pods] = ask.sizes
@@ -151,14 +153,20 @@ class Prechecks:
 
     def may_start_any(self, group: SizeGroup) -> bool:
         """Whether a job of the group may get room, be it idle, coming free or that of victims. A no is a proof."""
+        equal = group.sets[0]
         try:
-            ask = self._ask(equal := group.sets[0])
+            ask = self._ask(equal)
             if ask is None or not (group.least and self._idle.is_read):
                 return True
             leaving = self._only_leaving(equal.key.terms, ask.preemptor)
             return leaving is None or self._is_enough(leaving, group.least)
-        except Exception:  # noqa: BLE001  the attempt meets the same defect, and reports it for this job alone
+        except Exception as error:  # noqa: BLE001  without a proof, each set of the group is asked
+            self.report_defect(equal, error)
             return True
+
+    def report_defect(self, equal: WaitingSet, error: Exception) -> None:
+        """Report a defect in a set's precheck. The attempt need not meet it, so it could go unnoticed otherwise."""
+        self._reporter.failed(Phase.ALLOCATE, error, (equal.first[0].pod,))
 
     def of(
         self, equal: WaitingSet, *, may_fit: bool = True, may_search: bool = True, is_put_off: bool = False
