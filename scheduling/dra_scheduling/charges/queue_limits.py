@@ -7,7 +7,7 @@ The cpu and memory that devices take of their node are charged, but not checked 
 limit by that much.
 """
 
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
 from itertools import chain
@@ -16,6 +16,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.basics.tolerations import effective_tolerations
@@ -54,6 +55,7 @@ OF_LIMITS = frozenset({OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE, NO_QUEUE,
 FREES_QUOTA = (
     ClusterEvent.CHARGES | ClusterEvent.QUEUES | ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CLASSES
 )
+KEPT_AWAITED = 256
 _ADDS_CAPACITY = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.SUPPLY
 
 
@@ -151,6 +153,15 @@ class Headroom(NamedTuple):
         return next((one.refusal(amounts) for one in self.ceilings if one.is_exceeded_by(amounts)), None)
 
 
+class _Awaited(NamedTuple):
+    """What the pods with these UIDs free, by queue, as of a `mark` of the touched queues."""
+
+    uids: Sequence[str]
+    tree_revision: int
+    mark: int
+    freed: Mapping[str, Amounts]
+
+
 class QueueLimits:
     """The limits in a cluster. While a plan is being made, the pods on its hosts count as if they were placed."""
 
@@ -175,6 +186,7 @@ class QueueLimits:
         self._planned: dict[tuple[type, ObjectKey], ChargeEntry] = {}
         self._limited: dict[str, bool] = {}
         self._tree_revision = -1
+        self._awaited: dict[Hashable, _Awaited] = {}
 
     def verdict(self, pod: Pod) -> Refusal | Headroom | None:
         """Return why the pod's queue cannot take it, or what its devices must stay within, or None if it surely fits.
@@ -325,12 +337,15 @@ class QueueLimits:
 
     def without(self, ceiling: Ceiling, pods: Iterable[Pod]) -> Ceiling:
         """Return the ceiling as it will be once these pods, and those that are leaving anyway, have ended."""
+        if ceiling.reason != OVER_LIMIT:
+            pods = [one for one in pods if not self._charges.is_preemptible(one)]
+        return self._once_freed(ceiling, self._charges.freed_by(pods))
+
+    def _once_freed(self, ceiling: Ceiling, freed: Mapping[str, Amounts]) -> Ceiling:
         charges, queue, name, used = self._charges, ceiling.queue, ceiling.resource, ceiling.used
         if ceiling.reason == OVER_LIMIT:
             used -= charges.charged(queue).get(name, 0) - charges.staying(queue).get(name, 0)
-        else:
-            pods = [one for one in pods if not charges.is_preemptible(one)]
-        return self._less(ceiling._replace(used=used), charges.freed_by(pods))
+        return self._less(ceiling._replace(used=used), freed)
 
     def may_refuse_replacements(self, hold: Hold, pods: Sequence[Pod]) -> bool:
         """Whether a reservation leaves too little room if these placed pods start anew, and none of them passes it."""
@@ -491,7 +506,7 @@ class QueueLimits:
         if payer.queue == self._not_borrowing:
             ceilings += self._quotas(book, payer.queue, self._sources.tree.models.with_quota)
         kept = [*ceilings, *self._quotas(book, payer.queue, names)] if payer.queue in self._kept_quotas else ceilings
-        for ceiling in chain(ceilings, self._as_reserved(kept, asking) if payer.stage is Stage.PENDING else ()):
+        for ceiling in chain(ceilings, self._as_reserved(book, kept, asking) if payer.stage is Stage.PENDING else ()):
             if payer.stage is not Stage.PENDING:
                 if ceiling.used > ceiling.bound:
                     return ceiling.refusal({})
@@ -514,13 +529,32 @@ class QueueLimits:
             others = self._used(book, one.queue, Figure.CHARGED, GPU) - held.get(GPU, 0)
             yield one._replace(used=max(one.used, others))
 
-    def _as_reserved(self, ceilings: Sequence[Ceiling], pod: Pod) -> Iterator[Ceiling]:
+    def _as_reserved(self, book: ChargeBook, ceilings: Sequence[Ceiling], pod: Pod) -> Iterator[Ceiling]:
         """Yield the ceilings as they will be when the jobs start whose reservations keep the pod out."""
         for hold in self._reserved(pod) if ceilings else ():
             uids, kept = (hold.quota.awaited, hold.quota.ceilings) if hold.quota else ((), ())
             for ceiling, amount in ((one, each.amount) for one in ceilings for each in kept if one.is_same_as(each)):
-                then = self.without(ceiling, filter(None, map(self._sources.placements.pod_with, uids)))
+                then = self._without_awaited(book, ceiling, hold.beneficiary, uids)
                 yield then._replace(used=then.used + int(amount), reserved=hold)
+
+    def _without_awaited(self, book: ChargeBook, ceiling: Ceiling, job: Hashable, uids: Sequence[str]) -> Ceiling:
+        """Return the ceiling `without` the pods that a job awaits.
+
+        These may be hundreds, and each step of a trial asks. So what they free of a limit is summed up again only if a
+        pod or claim below it has changed.
+        """
+        tree, pods = self._sources.tree, filter(None, map(self._sources.placements.pod_with, uids))
+        if ceiling.reason != OVER_LIMIT:
+            return self.without(ceiling, pods)
+        known = self._awaited.get(key := (job, ceiling.queue))
+        is_known = known is not None and known.uids is uids and known.tree_revision == tree.revision
+        mark, touched = book.touched_queues.since(known.mark if known and is_known else book.touched_queues.mark)
+        if known and is_known and not any(ceiling.queue in tree.path(queue) for queue in touched):
+            freed = known.freed
+        else:
+            freed = self._charges.freed_by(pods)
+        keep_bounded(self._awaited, key, _Awaited(uids, tree.revision, mark, freed), KEPT_AWAITED)
+        return self._once_freed(ceiling, freed)
 
     def _refusal(self, book: ChargeBook, pod: Pod, ceiling: Ceiling, least: Amounts) -> Refusal:
         remark = "".join(self._alternatives(book, book.pods[pod.key], ceiling.resource))

@@ -9,16 +9,17 @@ from functools import reduce
 from heapq import nlargest
 from itertools import chain, product
 from operator import or_
+from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import add_amounts, add_count, exchange, keep_bounded, plus
-from dra_scheduling.charges.card_index import CardIndex, Cards
+from dra_scheduling.charges.card_index import KEPT_ANSWERS, CardIndex, Cards
 from dra_scheduling.charges.card_users import CardUser, UserReader, count_user
 from dra_scheduling.charges.charge_book import ChargeBook
-from dra_scheduling.charges.queue_sums import OUTSIDE_QUEUES, Figure, Stage
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, OUTSIDE_QUEUES, Figure, Stage
 from dra_scheduling.charges.waiting_requests import Place, WaitingRequests
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import GPU, INFINITE
+from dra_scheduling.queues.amounts import GPU, INFINITE, has_devices
 from dra_scheduling.queues.bottlenecks import Bottleneck
 
 MOST_BOTTLENECKS = 16
@@ -30,6 +31,13 @@ _Limits = Mapping[str, Mapping[Cards, int]]
 _Lines = Mapping[str, Mapping[Cards, int]]
 """By queue, its claims by the cards that their pods could use."""
 _Requests = dict[tuple[str, Cards], int]
+
+
+class _ModelUse(NamedTuple):
+    """The answers of `models_of` for one pod, and the GPUs that its queues ever let it have."""
+
+    optional: list[tuple[str, int, bool]]
+    gpus: Cards
 
 
 class UsableRequests:
@@ -48,6 +56,7 @@ class UsableRequests:
         self._held: dict[Place, _Held] = {}
         self._partitions: dict[tuple[str, bool], int] = {}
         self._limits: _Limits | None = None
+        self._models: dict[CardUser, _ModelUse] = {}
         self._revisions: object = None
         self._bottlenecks: list[Bottleneck] | None = None
         self.is_outdated = False
@@ -57,30 +66,48 @@ class UsableRequests:
         """Return the sums of the pending pods, as the book is now."""
         book, revisions = self._book, (self.index.revision, self._tree.revision)
         if book.changed_pods or revisions != self._revisions or self.is_outdated:
-            self.is_outdated = False
+            changed, book.changed_pods = book.changed_pods, set()
+            if revisions != self._revisions or self.is_outdated or any(map(self._concerns_devices, changed)):
+                self._bottlenecks = None
             if revisions != self._revisions:
-                self._revisions, self._held, self._limits = revisions, {}, None
-            changed, book.changed_pods, self._bottlenecks = book.changed_pods, set(), None
+                self._revisions, self._held, self._limits, self._models = revisions, {}, None, {}
+            self.is_outdated = False
             self._waiting.refresh(changed)
             for key in changed:
                 (self._unread.add if key in book.pods or key in self._placed else self._unread.discard)(key)
         return self._waiting
 
+    def _concerns_devices(self, key: ObjectKey) -> bool:
+        """Whether a changed pod has or had a part in the sums. The small pods of other schedulers have none."""
+        if key in self._placed or key in self._waiting.users:
+            return True
+        if (entry := self._book.pods.get(key)) is None:
+            return False
+        return bool(entry.own.payer.queue != OTHER_SCHEDULERS or entry.claims or has_devices(entry.own.demand.most))
+
     def models_of(self, pods: Iterable[Pod]) -> Iterator[tuple[str, int, bool]]:
         """Yield each optional model of these pending pods with its amount, and whether the pod can use nothing else."""
-        index, users = self.index, self.waiting().users
+        users = self.waiting().users
         for user in filter(None, (users.get(pod.key) for pod in pods)):
-            cards = {need: index.usable(user.card_filter, need.resource, 1) for need in user.needs}
-            gpus = next((user.cards(need, index, self._tree) for need in cards if need.resource == GPU), 0)
-            gpus = gpus or index.usable(user.card_filter, GPU, 1)
-            for need, some in cards.items():
-                if need.is_optional and some and (some & gpus or not some & index.of(GPU)):
-                    yield need.resource, need.amount, bool(gpus) and not gpus & ~some
+            yield from self._model_use(user).optional
+
+    def _model_use(self, user: CardUser) -> _ModelUse:
+        if (known := self._models.get(user)) is not None:
+            return known
+        index = self.index
+        cards = {need: index.usable(user.card_filter, need.resource, 1) for need in user.needs}
+        allowed = next((user.cards(need, index, self._tree) for need in cards if need.resource == GPU), 0)
+        gpus = allowed or index.usable(user.card_filter, GPU, 1)
+        optional = [
+            (need.resource, need.amount, bool(gpus) and not gpus & ~some)
+            for need, some in cards.items()
+            if need.is_optional and some and (some & gpus or not some & index.of(GPU))
+        ]
+        return keep_bounded(self._models, user, _ModelUse(optional, allowed), KEPT_ANSWERS)
 
     def needs_one_of(self, pod: Pod, models: Iterable[str]) -> bool:
         """Whether a pending pod can use no GPUs but those of these models."""
-        user = self.waiting().users[pod.key]
-        others = next((user.cards(need, self.index, self._tree) for need in user.needs if need.resource == GPU), 0)
+        others = self._model_use(self.waiting().users[pod.key]).gpus
         for name in models:
             others &= ~self.index.of(name)
         return not others

@@ -7,7 +7,7 @@ nothing, is *put off*. A job within its quota never is, and neither is any job w
 
 from math import ceil
 
-from dra_scheduling.charges.quota_position import own_placeholders, quota_position
+from dra_scheduling.charges.quota_position import own_placeholders, position_of_demand
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.waiting_sets import WaitingLine, WaitingSet, phase_of
 
@@ -30,7 +30,7 @@ def urgent_sets(cluster: Cluster, line: WaitingLine) -> dict[WaitingSet, None]:
         line.judged_by, line.urgent, line.unjudged = (dict(used), *basis[1:]), {}, dict(line.sets)
     for equal in line.unjudged:
         own = cluster.jobs.job_of(pod := equal.first[0].pod)
-        if quota_position(cluster, own, cluster.reservations.attempt_of(own, pod)).is_within_quota:
+        if position_of_demand(table, job.queue, cluster.reservations.demand_of(own, pod), spare).is_within_quota:
             line.urgent[equal] = None
     line.unjudged = {}
     return line.urgent
