@@ -4,12 +4,12 @@ The count can only prove that a job does not fit. It asks no node's rules, so it
 Partitions and shares are counted for each sort of request, since the rest of a card is room only for some.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import islice
 from math import inf
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import keep_bounded
+from dra_scheduling.basics.mappings import exchange, keep_bounded
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.queue_state import IdleNode, IdleRoomState
 from dra_scheduling.fit.reserved_devices import left_over
@@ -71,7 +71,8 @@ class IdleRoom:
         self._cluster, self._state, self._occupants = cluster, state, occupants
         self._cursor = -1
         self._answers: dict[tuple[PodSizes, bool], bool] = {}
-        self._usable: dict[Wanted, dict[str, IdleNode]] = {}
+        self._usable: dict[Wanted, tuple[dict[str, IdleNode], set[str]]] = {}
+        """The answers of `_nodes_for`, each with the nodes that have changed since."""
         self._left_over: dict[str, tuple[Hold, dict[Wanted, int | None]]] = {}
         """By reserved node, its hold, and what that leaves to the pods which it keeps out."""
 
@@ -79,6 +80,11 @@ class IdleRoom:
     def is_read(self) -> bool:
         """Whether there was a `look` since all was forgotten."""
         return self._cursor >= 0
+
+    @property
+    def has_fresh(self) -> bool:
+        """Whether any node is marked."""
+        return bool(self._state.fresh)
 
     def look(self) -> None:
         """Read the nodes that have changed. Not during a trial."""
@@ -88,17 +94,18 @@ class IdleRoom:
         for name in {*cluster.nodes, *known} if changed is Everything.EVERYTHING else changed.union(moved):
             self._left_over.pop(name, None)
             before, now = known.get(name), self._read(name)
-            # No count shows that a partition or share has come free.
-            is_uncounted = now is not None and now.devices is None
-            if now == before and not is_uncounted:
+            if now is None and before is None:
                 continue
             self._answers.clear()
-            self._usable.clear()
+            for _, outdated in self._usable.values():
+                outdated.add(name)
             if now is None:
                 del known[name]
                 self._state.fresh.discard(name)
                 continue
             known[name] = now
+            # No count shows that a partition or share has come free.
+            is_uncounted = now.devices is None
             if before is None or is_uncounted or now.reservation != before.reservation or now.has_more_than(before):
                 self._state.fresh.add(name)
 
@@ -153,13 +160,17 @@ class IdleRoom:
 
     def _nodes_for(self, wanted: Wanted) -> dict[str, IdleNode]:
         """Return the nodes with idle devices, as pods see them that want these."""
-        if (found := self._usable.get(wanted)) is None:
-            found = dict(self._state.nodes)
-            if uncounted := {name: idle for name, idle in found.items() if idle.devices is None}:
+        known = self._state.nodes
+        found, outdated = self._usable.get(wanted) or keep_bounded(self._usable, wanted, ({}, {*known}), KEPT_WANTED)
+        if outdated:
+            now = {name: known[name] for name in outdated if name in known}
+            now = {name: idle for name, idle in now.items() if may_offer(self._cluster, name, idle, wanted)}
+            if uncounted := {name: idle for name, idle in now.items() if idle.devices is None}:
                 (occupants := self._occupants()).refresh(only_new=uncounted)
-                found |= with_parts(uncounted, PartCounts(occupants, frozenset()), wanted)
-                found = {name: idle for name, idle in found.items() if idle.devices != 0}
-            keep_bounded(self._usable, wanted, found, KEPT_WANTED)
+                now |= with_parts(uncounted.items(), PartCounts(occupants, frozenset()), wanted)
+            for name in outdated:
+                exchange(found, name, now[name] if name in now and now[name].devices != 0 else None)
+            outdated.clear()
         return found
 
     def few_nodes(self, sizes: PodSizes) -> list[str] | None:
@@ -200,9 +211,19 @@ class IdleRoom:
         return hold.reservation.terms.number + 1 if hold and hold.reservation else 0
 
 
-def with_parts(nodes: Mapping[str, IdleNode], counts: PartCounts, wanted: Wanted) -> Iterator[tuple[str, IdleNode]]:
+def may_offer(cluster: Cluster, name: str, idle: IdleNode, wanted: Wanted) -> bool:
+    """Whether any device of the node may be such a one. A whole GPU is of no use to a pod that wants a partition."""
+    state = cluster.nodes.get(name)
+    if idle.devices is None or state is None or state.offers_devices or not wanted:
+        return True
+    return any(pool.verdict(criteria).usable for pool in cluster.pools.on_node(state.place) for criteria in wanted)
+
+
+def with_parts(
+    nodes: Iterable[tuple[str, IdleNode]], counts: PartCounts, wanted: Wanted
+) -> Iterator[tuple[str, IdleNode]]:
     """Yield the nodes, with the partitions and shares counted for pods that want these devices."""
-    for name, idle in nodes.items():
+    for name, idle in nodes:
         yield name, idle._replace(devices=_number(counts.on(name, wanted))) if idle.devices is None else idle
 
 

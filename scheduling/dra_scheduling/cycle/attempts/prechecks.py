@@ -5,7 +5,7 @@ to evict anybody, or in a long backlog enough pods. `PrecheckResult.NONE` proves
 job is put off. With any other result the job has its attempt.
 """
 
-from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Mapping, Sequence
 from enum import Enum, IntEnum, auto
 from math import inf
 from typing import NamedTuple
@@ -19,7 +19,15 @@ from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import bare_class
-from dra_scheduling.cycle.attempts.idle_room import IdleRoom, PodSizes, has_room, least_of, sizes_of, with_parts
+from dra_scheduling.cycle.attempts.idle_room import (
+    IdleRoom,
+    PodSizes,
+    has_room,
+    least_of,
+    may_offer,
+    sizes_of,
+    with_parts,
+)
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
 from dra_scheduling.cycle.pending.queue_state import IdleNode, QueueEntry
@@ -37,6 +45,7 @@ from dra_scheduling.victims.actions import may_evict_anybody, may_join_moves
 from dra_scheduling.victims.occupants import OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor, with_present_quota
 from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.search.move_targets import reach_of
 from dra_scheduling.victims.search.part_room import PartCounts
 from dra_scheduling.volumes.pod_volumes import volume_places
 
@@ -219,7 +228,8 @@ class Prechecks:
         if not rights:
             return _Way.NONE
         kinds = frozenset(kind for one in rights if not one.has_moves for kind in one.tiers)
-        if all(self._has_room_without(kinds, one) for one in ask.sizes):
+        reaches = None if ask.kinds[1:] else reach_of(self._preemption.occupants, ask.kinds[0][0])[1]
+        if all(self._has_room_without(kinds, one, reaches) for one in ask.sizes):
             return _Way.VICTIMS
         if not self._may_move(ask.sizes, self._freed_by(kinds).values()):
             return _Way.NONE
@@ -279,10 +289,14 @@ class Prechecks:
             self._freeable[kinds] = self._idle.without(self._preemption.occupants.having(kinds))
         return self._freeable[kinds]
 
-    def _has_room_without(self, kinds: frozenset[VictimAttributes], sizes: PodSizes) -> bool:
-        """Whether such pods may fit once all pods with these attributes are gone."""
-        nodes = with_parts(self._freed_by(kinds), PartCounts(self._preemption.occupants, kinds), sizes.wanted)
-        return has_room(sizes, (idle for _, idle in nodes))
+    def _has_room_without(
+        self, kinds: frozenset[VictimAttributes], sizes: PodSizes, reaches: Callable[[str], bool] | None = None
+    ) -> bool:
+        """Whether such pods may fit once all pods with these attributes are gone, on the nodes that they reach."""
+        nodes = (named for named in self._freed_by(kinds).items() if reaches is None or reaches(named[0]))
+        offering = (named for named in nodes if may_offer(self._cluster, *named, sizes.wanted))
+        counts = PartCounts(self._preemption.occupants, kinds)
+        return has_room(sizes, (idle for _, idle in with_parts(offering, counts, sizes.wanted)))
 
     def _may_join_moves(self, group: Hashable, preemptor: Preemptor) -> bool:
         if group not in self._movers:

@@ -11,6 +11,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
+from dra_scheduling.cycle.pending.bystanders import is_bystander
 from dra_scheduling.cycle.pending.scheduling_queue import RETRY_INTERVAL, SchedulingQueue
 from dra_scheduling.disruption.pod_disruption_budgets import is_ready
 from dra_scheduling.jobs.members.membership import named_membership
@@ -140,7 +141,7 @@ class VictimChanges(LoopPart):
         if before is None or not before.spec.node_name:
             # A newly bound pod may take its queue above the quota, or make another member surplus. Either makes new
             # victims, and no other event would tell the waiting jobs.
-            is_counted = self._cluster.queues or self._cluster.jobs.membership(pod)
+            is_counted = self._counts_for_quotas(pod) or self._cluster.jobs.membership(pod)
             return ClusterEvent.VICTIMS if is_counted else ClusterEvent.NOTHING
         if _read_for_rank(before) != _read_for_rank(pod):
             return NEW_RANK
@@ -153,6 +154,12 @@ class VictimChanges(LoopPart):
         if is_same and self._cluster.budgets:
             is_same = (before.status.phase, is_ready(before)) == (pod.status.phase, is_ready(pod))
         return ClusterEvent.NOTHING if is_same else ClusterEvent.VICTIMS
+
+    def _counts_for_quotas(self, pod: Pod) -> bool:
+        """Whether the pod takes of a quota. A bystander can only shrink what the written quotas leave of cpu."""
+        if not (tree := self._cluster.queues):
+            return False
+        return not is_bystander(self._cluster, pod) or not tree.remainder.written.keys().isdisjoint(NODE_RESOURCES)
 
     def _jobs_changed(self, pods: Sequence[Pod]) -> None:
         if any(self._cluster.placements.takes_room(pod.metadata.uid) for pod in pods):

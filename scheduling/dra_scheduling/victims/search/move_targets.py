@@ -11,6 +11,7 @@ from itertools import islice
 from dra_scheduling.cluster.statement import as_unplaced
 from dra_scheduling.fit.rules import static_refusal, static_terms
 from dra_scheduling.gangs.node_counts import Wanted
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.consolidation import Consolidate
 from dra_scheduling.victims.eviction_units import FREE, may_have_surplus, occupants_of, units_of
 from dra_scheduling.victims.occupants import Occupant, Occupants
@@ -46,7 +47,7 @@ class MoveTargets:
 
     def opens_to(self, pod: Occupant, taken: Collection[Occupant]) -> Callable[[str], bool]:
         """Return whether victims on a node, besides those `taken`, may give the pod its devices there."""
-        reaches, used = self._reach(pod)[1], {one.node for one in taken}
+        reaches, used = reach_of(self._occupants, pod.pod)[1], {one.node for one in taken}
 
         def opens(node: str) -> bool:
             may_fit = reaches(node) and (node in used or not _is_counted(pod) or self._may_serve(node, pod))
@@ -62,7 +63,7 @@ class MoveTargets:
         return devices_without(self._occupants, pod.node, self._parts.wanted_by(pod), gone) > pod.size
 
     def _may_leave(self, pod: Occupant) -> bool:
-        terms, reaches = self._reach(pod)
+        terms, reaches = reach_of(self._occupants, pod.pod)
         if (key := (terms, self._parts.wanted_by(pod), pod.size)) not in self._targets:
             nodes = (node for node in self._occupants.on if reaches(node) and self._may_serve(node, pod))
             self._targets[key] = list(islice(nodes, 2))
@@ -92,20 +93,21 @@ class MoveTargets:
             self._going[node] = [pod for pod in pods if pod in going or may_have_surplus(occupants, pod)]
         return self._going[node]
 
-    def _reach(self, pod: Occupant) -> tuple[Hashable, Callable[[str], bool]]:
-        """Return the pod's selectors, tolerations and volumes, and whether these let it onto a node."""
-        cluster = self._occupants.cluster
-        accesses = lasting_access(cluster.volumes, pod.pod)
-        known: dict[str, bool] = self._occupants.table(terms := (MoveTargets, static_terms(pod.pod), accesses))
 
-        def reaches(name: str) -> bool:
-            if name not in known:
-                node = cluster.nodes[name].node
-                has_volumes = all(is_accessible(access, node.metadata.labels) for access in accesses)
-                known[name] = has_volumes and static_refusal(as_unplaced(pod.pod), node) is None
-            return known[name]
+def reach_of(occupants: Occupants, pod: Pod) -> tuple[Hashable, Callable[[str], bool]]:
+    """Return the pod's selectors, tolerations and volumes, and whether these let it onto a node."""
+    cluster = occupants.cluster
+    accesses = lasting_access(cluster.volumes, pod)
+    known: dict[str, bool] = occupants.table(terms := (MoveTargets, static_terms(pod), accesses))
 
-        return terms, reaches
+    def reaches(name: str) -> bool:
+        if name not in known:
+            node = cluster.nodes[name].node
+            has_volumes = all(is_accessible(access, node.metadata.labels) for access in accesses)
+            known[name] = has_volumes and static_refusal(as_unplaced(pod), node) is None
+        return known[name]
+
+    return terms, reaches
 
 
 def _is_counted(pod: Occupant) -> bool:

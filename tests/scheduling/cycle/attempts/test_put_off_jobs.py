@@ -3,6 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
+from dra_builders.storage_manifests import ZONE
 from dra_cases.backlogs import Backlog, RandomBacklog
 from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import objects
@@ -372,3 +373,47 @@ def test_the_users_of_a_queue_share_their_searches_and_the_first_is_of_the_user_
     world.settle(LONGEST_TURN)
 
     assert world.turns == ["small", "w1", f"w{UNLIKE - 1}"]
+
+
+@pytest.mark.parametrize("tie", ["selector", "volume", "devices"])
+@pytest.mark.parametrize(("node", "victims"), [("other", []), ("own", ["low"])])
+def test_a_borrower_searches_only_if_its_victims_are_on_nodes_that_it_could_use(tie, node, victims) -> None:
+    nodes = {name: {"gpus": 1, "cpu": 64, "labels": {"zone": name}} for name in ("own", "other")}
+    pods = {name: {"runs": name, "gpus": 1, "queue": "a"} for name in nodes if name != node}
+    pods["low"] = {"runs": node, "gpus": 1, "queue": "b", "budget": "x"}
+    cluster = {"nodes": nodes, "pods": pods, "quotas": {"a": 1, "b": 0}, "budgets": {"x": 0}}
+    said = {"gpus": 1, "selector": {ZONE: "own"}} if tie == "selector" else {"gpus": 1, "volumes": ["data"]}
+    if tie == "volume":
+        volume = {"claim": "data", "at": {"zone": "own"}, "spec": {"claimRef": {"uid": "uid-data"}}}
+        cluster |= {"storageClasses": {"std": {}}, "pvcs": {"data": {"pv": "v"}}, "pvs": {"v": volume}}
+    elif tie == "devices":
+        devices = {name: [{"name": "g0", "is": {"model": name}}] for name in nodes}
+        cluster["slices"] = [{"name": name, "pool": name, "node": name, "devices": devices[name]} for name in nodes]
+        cluster["nodes"] = {name: {"cpu": 64} for name in nodes}
+        said = {
+            "wants": {"requests": [{"name": "r", "class": "a", "where": ['device.attributes["a"].model == "own"']}]}
+        }
+    world = Backlog(cluster, SchedulerSettings(reservation_seconds=-1, eviction=EvictionSettings(consolidation=False)))
+    for number in range(2 * FEW_SETS):
+        world.submit(f"w{number}", cpu=f"{4_000 - number}m", queue="b", priority=10, **said)
+    world.settle(LONGEST_TURN)
+    world.turns.clear()
+
+    world.put(*objects({"budgets": {"x": 1}}))
+    world.settle(LONGEST_TURN)
+
+    assert (world.victims, bool(world.turns)) == (victims, bool(victims))
+
+
+@pytest.mark.parametrize("broken", ["_ask", "_only_leaving", "of"])
+def test_a_defect_in_a_precheck_is_reported_and_costs_no_job_its_start(broken: str, monkeypatch) -> None:
+    world, defects = short_of_nodes(), []
+    monkeypatch.setattr(world, "failed", lambda _phase, error, _pods: defects.append(type(error)))
+    monkeypatch.setattr(Prechecks, broken, lambda *_, **__: 1 / 0)
+
+    world.put(*objects({"classes": {"other": {}}}))
+    world.end("r1")
+    world.run(2)
+
+    assert set(defects) == {ZeroDivisionError}
+    assert "w0" in world.placed
