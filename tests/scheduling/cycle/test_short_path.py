@@ -115,7 +115,7 @@ class LongPath(Scheduler):
             tuple(part.after_change for part in parts.after_change),
         )
         parts.for_change = lambda *_: everything
-        self.cluster.is_bound_by_others = lambda _: False
+        self.cluster._foreign.add = lambda _: None  # noqa: SLF001
 
 
 def objects(world):
@@ -159,7 +159,7 @@ def contents(scheduler):
         if id(value) not in seen and type(value).__module__.startswith(COMPARED):
             seen.add(id(value))
             for name in (*getattr(value, "__dict__", ()), *getattr(value, "__slots__", ())):
-                if hasattr(value, name) and name not in {"is_bound_by_others", "_foreign", "__weakref__"}:
+                if hasattr(value, name) and name not in {"_foreign", "__weakref__"}:
                     found[f"{path}.{name}"] = plain(getattr(value, name), f"{path}.{name}", todo)
     return found
 
