@@ -182,6 +182,11 @@ class Candidates:
             return
         yield from self._of_gang(self._preemptor.domains)
 
+    @property
+    def are_of_one_node(self) -> bool:
+        """Whether each domain is one node, and no victim elsewhere bears on whether the job fits there."""
+        return self._preemptor.domains is None and self._preemptor.is_monotone and not self._all_remote
+
     @cached_property
     def prices(self) -> list[SlotPrices]:
         """The bounds of single nodes for each demand of a gang."""

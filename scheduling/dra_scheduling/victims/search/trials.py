@@ -144,7 +144,7 @@ class Trials:
         Each of these tries one node after the other, so the order of the job's members does not count.
         """
         pods, tries = [one.pod for one in sorted(moved, key=lambda one: -one.size)], iter(range(ARRANGEMENTS))
-        closed = self._closed
+        closed = self.closed
 
         def search(jobs: Sequence[list[Pod]]) -> tuple[tuple[Assignment, ...], dict[str, Assignment]] | None:
             if not jobs:
@@ -193,7 +193,7 @@ class Trials:
         """Return what `move` does for some of the victims, once the others are gone. Nobody may be evicted yet."""
         # Sizes cannot be read while the pods are evicted by trial.
         pods = [one.pod for one in sorted(moved, key=lambda one: -one.size)]
-        closed = self._closed
+        closed = self.closed
         with self.undone():
             self.evict_only(one for one in victims if one not in moved)
             return {} if self._lacks_quota(placed) else self.move(placed, pods, self._open_to_moves(closed))
@@ -215,7 +215,7 @@ class Trials:
         return False
 
     @cached_property
-    def _closed(self) -> frozenset[str]:
+    def closed(self) -> frozenset[str]:
         """The nodes that are reserved against the job. That depends on shares, which evictions by trial change."""
         reserved = self._cluster.reservations
         numbers = reserved.closed_to(self._pods[0]) if reserved.terms else ()
@@ -228,10 +228,12 @@ class Trials:
         The job may fit on nodes that another job has reserved, and only be kept out of them. If it moved a pod there
         instead, it would get round the reservation at that pod's cost.
         """
-        if not closed:
-            return None
+        return frozenset(self._cluster.nodes) - closed if closed and self.is_only_kept_out() else None
+
+    def is_only_kept_out(self) -> bool:
+        """Whether the job would fit if it passed all reservations."""
         with self._cluster.reservations.waived():
-            return frozenset(self._cluster.nodes) - closed if self.place(self._cluster.nodes) else None
+            return bool(self.place(self._cluster.nodes))
 
     def refusal(self, nodes: Collection[str]) -> Refusal:
         """Return why the job has no placement on these nodes."""

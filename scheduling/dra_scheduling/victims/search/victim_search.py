@@ -25,7 +25,7 @@ from dra_scheduling.jobs.services import ServiceKey
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT
 from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.victims.consolidation import NO_PLACE
+from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_units import (
     FREE,
     AllowanceDraw,
@@ -183,6 +183,8 @@ class VictimSearch:
         different: set[frozenset[Occupant]] = set()
         read: list[Domain] = []
         self._is_limited |= bool(skip)
+        if isinstance(self._rights, Consolidate) and self._candidates.are_of_one_node:
+            self._rights.for_one_node(self._trials.closed, self._trials.is_only_kept_out)
         for least, nodes in islice(self._candidates.domains(), skip, None):
             if found:
                 is_enough = len(different) >= COMPARED_DOMAINS or self._trials.is_spent

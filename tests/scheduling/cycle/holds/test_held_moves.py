@@ -4,6 +4,7 @@ import pytest
 
 from dra_builders.manifests import HOSTNAME
 from dra_builders.shorthand import Json
+from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
 from dra_cases.victim_worlds import VictimWorld
@@ -11,6 +12,7 @@ from dra_scheduling.cycle.holds.held_moves import HeldMoves
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.search.trials import Trials
 
 
 @pytest.fixture(params=["gpus", "cpu"])
@@ -136,6 +138,33 @@ def test_a_move_does_not_take_a_job_round_a_reservation_that_keeps_it_out(restar
     world.put(*objects_of({"pods": {"h": {"gpus": 2, "queue": "p"}}}))
     world.step(5)
     assert (world.victims, world.placed) == ([], {} if is_reserved else {"h": "a"})
+
+
+def test_no_move_is_tried_to_a_reserved_node_that_would_do_for_the_job() -> None:
+    pods = {"bare": {"runs": "a", "gpus": 2, "queue": "p"}, "old": {"runs": "b", "gpus": 1, "queue": "q"}}
+    pods |= {"large": {"gpus": 4, "queue": "p"}}
+    said = {"nodes": {"a": {"gpus": 4}, "b": {"gpus": 1}}, "quotas": {"p": 12, "q": 8}, "pods": pods}
+    world = RestartedWorld(said, DEFAULT_SETTINGS)
+    world.step(1_000)
+    world.put(*objects_of({"pods": {"h": {"gpus": 1, "queue": "p"}}}))
+    world.step(3_000)
+    world.ends("old")
+    world.put(*objects_of({"pods": {"young": pods["old"] | {"moves": True, "started": -3_990}}}))
+
+    assert calls_to(lambda: world.step(5), Trials.move) == [0]
+    assert "too few pods fit on other nodes" in world.says["h"]
+
+
+@pytest.mark.parametrize("is_gone", [False, True])
+def test_a_move_is_tried_only_once_a_terminating_pod_has_left_its_devices(*, is_gone: bool) -> None:
+    pods = {"bare": {"runs": "a", "gpus": 2}, "l": {"runs": "b", "gpus": 2, "moves": True}, "h": {"gpus": 3}}
+    pods |= {} if is_gone else {"going": {"runs": "a", "gpus": 2, "deleting": True}}
+    nodes = {"a": {"gpus": 4}, "b": {"gpus": 3}}
+    world = VictimWorld(objects_of({"nodes": nodes, "pods": pods, "quotas": {"default-queue": 8}}))
+
+    (moves,) = calls_to(world.run, Trials.move)
+
+    assert (bool(moves), world.victims) == (is_gone, ["l"] * is_gone)
 
 
 def test_a_new_leader_finds_the_place_of_a_moved_pod_beside_a_reservation() -> None:
