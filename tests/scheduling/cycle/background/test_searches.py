@@ -313,6 +313,21 @@ def test_jobs_within_their_quota_search_before_earlier_borrowers_of_a_higher_pri
     assert searchers(world) == ["own"]
 
 
+@pytest.mark.parametrize("priority", [0, 50])
+def test_queues_take_turns_at_long_searches_and_each_goes_by_priority(priority: int) -> None:
+    said = full(4)
+    said["quotas"] |= {"busy": 8, "quiet": 8}
+    backlog = {f"b{cpu}": {"gpus": 1, "cpu": cpu, "queue": "busy", "priority": priority} for cpu in range(1, 5)}
+    world = searching(said | {"pods": said["pods"] | backlog}, readings=0)
+    world.add(**{f"q{cpu}": {"gpus": 1, "cpu": cpu, "queue": "quiet"} for cpu in (1, 2)})
+    world.add(urgent={"gpus": 1, "cpu": 5, "queue": "busy", "priority": 90})
+
+    while world.searches.started:
+        world.finish()
+
+    assert list(world.requests) == ["b1", "q1", "urgent", "q2", "b2", "b3", "b4"]
+
+
 def test_a_retry_that_goes_to_the_background_ends_the_call() -> None:
     said = with_gangs(full(6), 3, 2)
     for one in said["pods"].values():
