@@ -105,11 +105,13 @@ def test_the_readme_rounds_the_figures_of_the_page() -> None:
 
     readme = " ".join((ROOT / "README.md").read_text().split())
     (ours,), (best_fit,) = figures("pack"), figures("best fit")
-    ratios = figures(r"2,000 with [\w ]+ \| dra-scheduler \| \d+")
+    (ratio,) = figures(r"2,000 with an extended resource \| dra-scheduler \| \d+")
     (seconds,), (mib,) = (figures("150,000" + r" \| \S+" * skipped) for skipped in (1, 3))
 
     assert f"{ours:.0f} % of the GPUs, where best fit allocates {best_fit:.0f} %" in readme
-    assert f"{min(ratios):.1f} to {max(ratios):.1f} times as fast" in readme
+    assert f"with an extended resource {ratio:.1f} times as fast" in readme
+    assert re.search(r"2,000 with a claim template \| dra-scheduler \| \d+ \| about equal", page.PAGE.read_text())
+    assert "With claim templates it is about as fast" in readme
     assert f"{seconds:.0f} seconds to its first bind, and {mib / 1024:.0f} GiB" in readme
 
 
