@@ -232,7 +232,17 @@ def evicting_behind(seconds):
     return [SECOND, A._replace(quota=8), B._replace(quota=0), *pods, *first, *new, ev.Bound("new1", "m")]
 
 
+def rolling_under_a_lowered_quota(**terms):
+    """Return how a job waits beside a replica in a rollout, whose queue's quota now covers only another pod."""
+    pods = *running("web", "b", 2, serves=True, priority=100, **terms), *running("fixed", "b", 2, priority=100)
+    return [A._replace(quota=0), B._replace(quota=4), *pods, ev.Rolls("web", 1, 2), 10, B, A, *NEW]
+
+
 PLANTED = {
+    "a replica that names no priority keeps a lowered quota in a rollout": (
+        "late",
+        rolling_under_a_lowered_quota(names_priority=False),
+    ),
     "a gang that nobody holds back yet leaves reserved room unused": ("needless", evicting_behind(3600)),
     "a budget keeps borrowed GPUs": ("late", [*GUARDED, *NEW]),
     "a budget is broken where another borrower would do": (
@@ -399,6 +409,7 @@ PLANTED = {
     ),
 }
 RIGHT = {
+    "a non-preemptible replica keeps a lowered quota in a rollout": rolling_under_a_lowered_quota(),
     "a gang that is held back leaves reserved room unused": evicting_behind(7200),
     "a sibling's other model fills the limit against a team that borrows in sum": in_a_full_department(2),
     "a placeholder puts no job of its queue above quota": beside_own_pod(-10),

@@ -65,6 +65,8 @@ class Grants:
     def __init__(self, books: Books) -> None:
         self._books = books
         self._granted: set[Claim] = set()
+        self._fixed: set[Claim] = set()
+        """The replicas that were non-preemptible in their user's words before a rollout. No lowered quota ends that."""
 
     def update(self, quotas: Quotas) -> None:
         gangs = running_gangs(self._books)
@@ -79,8 +81,8 @@ class Grants:
             self._granted -= {one for one in beyond if taken or not _has_firm_priority(one.gang.workload)}
         # A rollout starts from what its service had.
         fixed = (one for one in gangs if one.workload.serves and self.is_fixed(one.workload))
-        self._granted.update(claim for one in fixed for claim in _replicas(one))
-        self._granted = {one for one in self._granted if one.gang in gangs}
+        self._fixed = {one for one in self._fixed if one.gang in gangs}.union(*map(_replicas, fixed))
+        self._granted = {one for one in self._granted if one.gang in gangs} | self._fixed
 
     def is_fixed(self, job: ev.Submitted) -> bool:
         """Whether none of its pods ever borrows: it is not ours to evict, or is non-preemptible in its user's words."""
