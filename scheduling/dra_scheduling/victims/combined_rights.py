@@ -6,14 +6,16 @@ Each victim goes on the first ground that allows it. Those of the job's own queu
 
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from copy import copy
+from itertools import chain
 
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import plus
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.model.crds.bindrequests import OVERRUN, OVERRUNS
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from dra_scheduling.queues.reclaim_rights import Aftermath, ReclaimRights, growth
-from dra_scheduling.victims.eviction_units import FREE, OWN_WORK_RANK, Tier, Unit, occupants_of
+from dra_scheduling.victims.eviction_units import FREE, OWN_WORK_RANK, Cost, Tier, Unit, occupants_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim
@@ -21,12 +23,17 @@ from dra_scheduling.victims.rights import EvictOverruns, Preempt, Rights
 
 OVERRUN_RANK, PREEMPT_RANK = -2, -1
 LOSES_OVERRUN = "of a queue that already loses a job for its maxRunTime or maxIdleTime"
+ONLY_BORROWERS = Refusal(
+    reason="NoVictims", message="no other victims than for reclaim", wake=ClusterEvent.ROOM, found=-1
+)
 
 
 class CombinedRights(Reclaim):
     """The right to reclaim, with the `grounds` on which pods go whatever their queue uses."""
 
     title = "all victims together"
+    needs_other_ground = False
+    """Whether reclaim alone is known to make room nowhere."""
 
     def __init__(
         self,
@@ -39,9 +46,9 @@ class CombinedRights(Reclaim):
         queue = preemptor.job.queue
         self.grounds = other_grounds(occupants, preemptor) if grounds is None else grounds
         self._own_rank = OWN_WORK_RANK if preemptor.is_within_quota(occupants.cluster) else PREEMPT_RANK
+        self._of_grounds = {one for ground in self.grounds for one in ground.victim_attributes}
         if own is None:
-            kinds = {one for ground in self.grounds for one in ground.victim_attributes if one.queue == queue}
-            own = occupants.having(kinds)
+            own = occupants.having({one for one in self._of_grounds if one.queue == queue})
         freed = (
             occupants.cluster.charges.freed_by([one.pod for one in own if not one.job.is_placeholder]) if own else {}
         )
@@ -94,7 +101,7 @@ class CombinedRights(Reclaim):
         refused = refused or self._beside_overruns(overruns, reclaimed)
         return self._refused(self._with_own(units, reclaimed), reclaimed) if reclaimed and not refused else refused
 
-    def hopeless(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
+    def hopeless(self, units: Sequence[Unit], nodes: Collection[str]) -> Mapping[Unit, str]:  # noqa: ARG002 - any model counts
         """Return the borrowers that the job has no right to, even if all its own pods among these units go.
 
         Each unit alone is judged as if all lower priorities of the queue went, but most of these are on other nodes.
@@ -108,13 +115,26 @@ class CombinedRights(Reclaim):
         narrower = self._by_released[key]
         return {unit: why for unit in self.reclaimed(units) if (why := Reclaim.protection(narrower, unit))}
 
+    def rules_out(self, nodes: Collection[str], least: Cost, remote: Sequence[Occupant]) -> Refusal | None:  # noqa: ARG002 - any cost will do
+        """Return a refusal if the job `needs_other_ground`, and has here no victim and no right beyond reclaim's."""
+        if not self.needs_other_ground or self.may_free_quota or self._stranding or self._preemptor.is_over_limit:
+            return None
+        pods = chain(remote, *map(self._occupants.on.__getitem__, nodes))
+        return ONLY_BORROWERS if self._of_grounds.isdisjoint([one.attributes for one in pods]) else None
+
     def exceeds_share(self, units: Sequence[Unit]) -> bool:
         """Whether the job takes its queue further above its fair share than these victims take it back."""
         return self._exceeds_share(occupants_of(units), NO_AMOUNTS)
 
-    def exceeds_share_anywhere(self, victims: Iterable[Occupant]) -> bool:
-        """Whether it `exceeds_share` with whichever models it gets."""
-        return self._exceeds_share(victims, self._reclaimer.optional)
+    def models_on(self, nodes: Collection[str]) -> frozenset[str]:
+        """Return those of the job's optional models that it may get on these nodes."""
+        nodes_with = self._cluster.charges.nodes_with
+        return frozenset(model for model in self._reclaimer.optional if nodes_with((model,), nodes))
+
+    def exceeds_share_with(self, victims: Iterable[Occupant], models: Collection[str] | None) -> bool:
+        """Whether it `exceeds_share` with whichever of these models it gets; with None, of all."""
+        optional = {name: one for name, one in self._reclaimer.optional.items() if models is None or name in models}
+        return self._exceeds_share(victims, optional)
 
     def _exceeds_share(self, victims: Iterable[Occupant], optional: Amounts) -> bool:
         queue = self._job.queue

@@ -39,8 +39,8 @@ class ReclaimAndMove(Rights):
         self.targets = MoveTargets(occupants, reclaim, self._move, check)
         self.moved: Collection[str] | None = None
         """The UIDs of the pods that move, once that is settled."""
-        self._stays_next: dict[frozenset[Occupant], bool] = {}
-        """By victims of the job's queue. Most nodes have none, and so ask the same."""
+        self._stays_next: dict[tuple[frozenset[Occupant], frozenset[str] | None], bool] = {}
+        """By victims of the job's queue, and by models. Most nodes have no such victim, and so ask the same."""
         super().__init__(occupants, preemptor)
 
     @property
@@ -111,29 +111,33 @@ class ReclaimAndMove(Rights):
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
         """Return the units that take too much from their queue, or that may not move."""
         moved = self.moved_among(units)
-        refused = {unit: why for unit in moved if (why := self._why_unmovable(unit))} or self._move.unjustified(moved)
+        refused = self._unmovable(moved)
         lost = [unit for unit in units if unit not in moved]
         if self._move.refusal and isinstance(self.reclaim, CombinedRights) and self.reclaim.exceeds_share(lost):
             refused = dict.fromkeys(moved, self._move.refusal)
         return {**refused, **self.reclaim.unjustified(lost)}
 
-    def hopeless(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
+    def refused_moves(self, units: Sequence[Unit], nodes: Collection[str]) -> Mapping[Unit, str]:
+        """Return those of a set that may not move: they lose too much, or the job would be the next victim."""
+        moved = self.moved_among(units)
+        if moved and self._is_next_victim(occupants_of(unit for unit in units if unit not in moved), nodes):
+            return dict.fromkeys(moved, self._move.refusal)
+        return self._unmovable(moved)
+
+    def hopeless(self, units: Sequence[Unit], nodes: Collection[str]) -> Mapping[Unit, str]:
         """Return the units that can only move, if they may not, or if the job would be the next victim with any."""
         paid = [unit for unit in units if unit.tier != FREE]
         claimed = [unit for unit in paid if not self.must_move(unit)]
-        unclaimed = self.reclaim.hopeless(claimed)
+        unclaimed = self.reclaim.hopeless(claimed, nodes)
         lost = dict.fromkeys(unit for unit in claimed if unit not in unclaimed)
-        if self._is_next_victim(occupants_of(unit for unit in units if unit.tier == FREE or unit in lost)):
+        if self._is_next_victim(occupants_of(unit for unit in units if unit.tier == FREE or unit in lost), nodes):
             return {unit: self._move.refusal for unit in paid if unit not in lost}
         return {unit: why for unit in unclaimed if (why := self._why_unmovable(unit))}
 
     def rules_out(self, nodes: Collection[str], least: Cost, remote: Sequence[Occupant]) -> Refusal | None:  # noqa: ARG002 - it includes reclaim
         """Return a refusal if no move in the domain is allowed, cheap and possible. Reclaim alone has been tried."""
-        if self._move.refusal:
-            if (own := frozenset(self._own_victims(nodes, remote))) not in self._stays_next:
-                self._stays_next[own] = self._is_next_victim(own)
-            if self._stays_next[own]:
-                return STUCK
+        if self._is_next_victim(self._own_victims(nodes, remote), nodes):
+            return STUCK
         movable = self._move.worth_moving(nodes, self.reclaim.tiers)
         return None if self.targets.any_has_place(self._with_members(movable)) else STUCK
 
@@ -143,10 +147,14 @@ class ReclaimAndMove(Rights):
             leaves = {} if pod.is_evicted_singly and not pod.leaf else self._occupants.groups.get(pod.job.key, {})
             yield from chain((pod,), *leaves.values())
 
-    def _is_next_victim(self, lost: Iterable[Occupant]) -> bool:
-        """Whether the job may move nobody wherever it goes, even if these pods go and make room in its share."""
-        reclaim = self.reclaim
-        return bool(self._move.refusal) and isinstance(reclaim, CombinedRights) and reclaim.exceeds_share_anywhere(lost)
+    def _is_next_victim(self, lost: Iterable[Occupant], nodes: Collection[str] | None = None) -> bool:
+        """Whether the job may move nobody to get these nodes or any, even if these pods make room in its share."""
+        if not (self._move.refusal and isinstance(reclaim := self.reclaim, CombinedRights)):
+            return False
+        own = frozenset(one for one in lost if one.job.queue == self._job.queue)
+        if (key := (own, None if nodes is None else reclaim.models_on(nodes))) not in self._stays_next:
+            self._stays_next[key] = reclaim.exceeds_share_with(*key)
+        return self._stays_next[key]
 
     def _own_victims(self, nodes: Collection[str], remote: Sequence[Occupant]) -> Iterator[Occupant]:
         """Yield the pods of the job's queue that may go in the domain, and the other members of their jobs."""
@@ -159,6 +167,9 @@ class ReclaimAndMove(Rights):
     @cached_property
     def _own_kinds(self) -> set[VictimAttributes]:
         return {kind for kind in self.reclaim.tiers if kind.queue == self._job.queue}
+
+    def _unmovable(self, moved: Sequence[Unit]) -> Mapping[Unit, str]:
+        return {unit: why for unit in moved if (why := self._why_unmovable(unit))} or self._move.unjustified(moved)
 
     def _why_unmovable(self, unit: Unit) -> str:
         return self._move.verdict_on(unit) or self._move.why_tied(unit) or self._move.why_too_dear(unit)

@@ -146,6 +146,11 @@ class RoomBound:
         """Whether there may be room for the demand."""
         return self.slots >= self.count
 
+    @property
+    def lacks_one_device(self) -> bool:
+        """Whether the demand is for a single device, and the domain has all else that is counted."""
+        return self.count == 1 and all(room.least.devices == 1 for room in self._rooms.values()) and not self.lacking()
+
     def release(self, occupants: Iterable[Occupant]) -> None:
         """Count the occupants as gone. One that is released twice has to be restored twice."""
         for one in occupants:

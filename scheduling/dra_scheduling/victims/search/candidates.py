@@ -16,6 +16,7 @@ from dra_scheduling.allocation.search_budget import never
 from dra_scheduling.basics.mappings import summed
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.plugins.inter_pod_affinity import AntiAffinityDomains
+from dra_scheduling.fit.rules import first_refusal
 from dra_scheduling.gangs.node_counts import NodeCounts, needs_of, wanted_by
 from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.jobs.job import JobKey
@@ -39,6 +40,8 @@ COUNT_STEPS = 5
 FEW_NODES = 32
 """A domain of up to so many nodes is always read as a whole."""
 MANY_NODES = 64
+PODS_A_NODE = 10
+"""About so many are read to learn whether a node has a candidate."""
 BARREN = Refusal(reason="NoVictims", message="no idle device and no allowed victim", wake=ClusterEvent.ROOM, found=-1)
 CLOSED = Refusal(reason="NoVictims", message="affinity or spread rules it out", wake=ClusterEvent.DOMAINS, found=-1)
 Domain = Collection[str]
@@ -196,6 +199,21 @@ class Candidates:
         """Whether the domain is worth reading only in part."""
         return self._is_lazy and len(nodes) > max(FEW_NODES, 2 * self._preemptor.count)
 
+    def lacks_only_room(self, nodes: Domain) -> bool:
+        """Whether nothing keeps a lone pod off the node but what is counted: no port, volume, limit or constraint."""
+        job = self._preemptor
+        if job.domains is not None or job.is_over_limit or self._all_remote or not job.is_monotone:
+            return False
+        if self._cluster.limits.has_ceiling(job.pods[0]) and self._cluster.queues.models:
+            # The limit of a model shows only where such a device is free.
+            return False
+        (node,) = nodes
+        counts = self._rooms[0].on(node)
+        return counts is not None and not any(
+            (query and not query.is_plain) or first_refusal(one.checks, self._cluster.nodes[node])
+            for one, query in counts.least.queries.items()
+        )
+
     def closest(self, nodes: Domain, least: Cost) -> Cost:
         """Return the closest bound of a domain, given the one from `domains`."""
         found = self._counted(nodes, is_exact=True).least if self._is_only_and_large(nodes) else least
@@ -292,8 +310,11 @@ class Candidates:
         if not needs_of(self._cluster, demand.classes, demand.shared)[0]:
             return set()
         spare, wanted = SpareDevices(occupants), wanted_by(self._cluster, demand.classes, demand.shared)
-        tiers = self._tiers.keys()
-        kept = (node for node in nodes if tiers.isdisjoint([one.attributes for one in occupants.on[node]]))
+        tiers, counts = self._tiers.keys(), occupants.attribute_counts
+        if sum([counts[one] for one in tiers]) < PODS_A_NODE * len(nodes):
+            kept = set(nodes).difference([one.node for one in occupants.having(tiers)])
+        else:
+            kept = {node for node in nodes if tiers.isdisjoint([one.attributes for one in occupants.on[node]])}
         return {node for node in kept if not spare.has_any(node, wanted)}
 
     def _once[Answer](self, node: str, question: Hashable, answer: Callable[[Domain], Answer]) -> Answer:

@@ -155,8 +155,11 @@ class DomainSearch:
         # With affinity or spread, a pod that was put back can make another victim needless.
         return found if self._preemptor.is_monotone or len(found.units) == before else self.shrink(found)
 
-    def subsets(self, units: Sequence[Unit], known: Cost | None) -> list[list[Unit]]:
-        """Return the subsets of the first units that meet the bounds and may cost less than `known`."""
+    def subsets(self, units: Sequence[Unit], known: Cost | None, *, with_spare: bool = True) -> list[list[Unit]]:
+        """Return the subsets of the first units that meet the bounds and may cost less than `known`.
+
+        Those `with_spare` units are for a job that may lack more than is counted. They are hundreds.
+        """
         free = [unit for unit in units if unit.tier == FREE]
         limit = known.major if known is not None and not known.violations else None
 
@@ -169,7 +172,7 @@ class DomainSearch:
         def branch(paid: Sequence[Unit], undecided: int, chosen: list[Unit]) -> None:
             """Decide on the dearest of the first so many. These, the chosen and the free ones are released."""
             self._trials.steps += len(paid)
-            if not undecided:
+            if not undecided or (not with_spare and self._is_met_without(paid[:undecided])):
                 found[tuple(chosen)] = None
                 return
             unit = paid[undecided - 1]
@@ -180,7 +183,10 @@ class DomainSearch:
             if is_cheaper(more := [unit, *chosen]):
                 branch(paid, undecided - 1, more)
 
-        for paid in dict.fromkeys(tuple(one[:FEW_UNITS]) for one in (cheaper, *self._by_device(cheaper, free))):
+        groups = list(self._by_device(cheaper, free))
+        if with_spare or not (groups and self._bounds[0].lacks_one_device):
+            groups.insert(0, cheaper)
+        for paid in dict.fromkeys(tuple(one[:FEW_UNITS]) for one in groups):
             if not self.unmet_bound((*free, *paid)):
                 branch(paid, len(paid), [])
         return [[*free, *chosen] for chosen in found if chosen]
@@ -226,7 +232,7 @@ class DomainSearch:
     def _unproven(self, units: Sequence[Unit]) -> list[Unit]:
         """Return the units that counting does not prove to be needed, the most important first."""
         self._count_only(units)
-        return [unit for unit in reversed(units) if self._may_spare(unit)]
+        return [unit for unit in reversed(units) if self._is_met_without((unit,))]
 
     def _evict_if_enough(self, units: Sequence[Unit]) -> bool:
         """Return whether the units meet the bounds, and if so, let exactly these be gone."""
@@ -293,10 +299,10 @@ class DomainSearch:
                     self._release((unit,))
         return [unit for unit in units if unit in self._counted]
 
-    def _may_spare(self, unit: Unit) -> bool:
-        self._restore((unit,))
+    def _is_met_without(self, units: Sequence[Unit]) -> bool:
+        self._restore(units)
         is_met = self.is_met
-        self._release((unit,))
+        self._release(units)
         return is_met
 
     def _count_only(self, units: Iterable[Unit]) -> None:

@@ -134,6 +134,8 @@ class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
     """The wordings of the message, the shortest first."""
     gave_up: bool = False
     """Whether there may be victims even in the domains that were searched."""
+    is_proof: bool = False
+    """Whether no domain has room even with every allowed victim gone."""
 
 
 class VictimSearch:
@@ -302,7 +304,7 @@ class VictimSearch:
         self._trials.check()
         units = self._allowed(units)
         self._count_reading(nodes, len(units))
-        units = self._protections.without(units, self._rights.hopeless(units))
+        units = self._protections.without(units, self._rights.hopeless(units, nodes))
         search = DomainSearch(self._preemptor, self._trials, frozenset(nodes), bounds, self._now)
         if self._rule.is_last_resort:
             violating = self._budgets.violations(occupants_of(units))
@@ -422,16 +424,23 @@ class VictimSearch:
         if is_settled:
             return found
         if not isinstance(found, Victims):
-            return self._cheaper(search, units, None) or found
-        other = self._cheaper(search, units, found.cost)
+            return self._cheaper(search, units, nodes, None) or found
+        other = self._cheaper(search, units, nodes, found.cost)
         # No further pod is evicted only to spare a nominee.
         return found if other is None or _running(found) < _running(other) else other
 
     @property
     def _may_choose_anew(self) -> bool:
         """Whether allowances are worth their cost. Sets with moves mostly fail for the places of the moved pods."""
-        is_owed = bool(reclaim_of(self._rights)) and self._preemptor.is_within_quota(self._occupants.cluster)
-        return is_owed or not self._rights.has_moves
+        return not self._rights.has_moves or (bool(reclaim_of(self._rights)) and self._is_within_quota)
+
+    @cached_property
+    def _is_within_quota(self) -> bool:
+        return self._preemptor.is_within_quota(self._occupants.cluster)
+
+    def _goes_by_counts(self, nodes: Domain) -> bool:
+        """Whether a borrower that moves pods lacks only what is counted. A trial then asks for no other victims."""
+        return self._rights.has_moves and not self._is_within_quota and self._candidates.lacks_only_room(nodes)
 
     @cached_property
     def _excesses(self) -> list[LimitExcess]:
@@ -526,42 +535,48 @@ class VictimSearch:
         self, search: DomainSearch, units: list[Unit], nodes: Domain, *, frees_quota: bool = False
     ) -> Victims | Refusal:
         """Return victims that the rights allow as a set. Units that spoil a set are dropped, and it starts again."""
-        left = units
+        left, asks_first = units, self._is_moving or self._goes_by_counts(nodes)
         while True:
-            if self._is_moving and (dear := self._rights.unjustified(search.proposal(left))):
-                # This is known before any trial, and trials of moves are slow.
+            chosen: Sequence[Unit] = search.proposal(left) if asks_first else ()
+            # This is known before any trial, and trials of moves are slow.
+            offenders = self._rights.refused_moves(chosen, nodes) if chosen else {}
+            if offenders and self._is_moving:
                 self._is_proof = False
-                self._protections.without(left, dear)
+                self._protections.without(left, offenders)
                 return NOT_TOGETHER
-            with self._trials.undone():
-                solution = search.grow(left)
-                if solution is None:
+            if not offenders:
+                if (solution := self._solution(search, left)) is None:
                     return self._trials.refusal(nodes) if left is units else NOT_TOGETHER
-                solution = search.shrink(solution)
-            found = self._accepted(self._with_own(search, solution, left) if frees_quota else solution)
-            if isinstance(found, Victims):
-                return found
+                found = self._accepted(self._with_own(search, solution, left) if frees_quota else solution)
+                if isinstance(found, Victims):
+                    return found
+                chosen, offenders = solution.units, found
             self._is_proof, self._refusals = False, self._refusals + 1
-            left = self._without_offenders(left, solution, found)
+            left = self._without_offenders(left, chosen, offenders)
             if self._trials.is_spent:
                 return NOT_TOGETHER
 
-    def _without_offenders(self, units: list[Unit], solution: Solution, offenders: Mapping[Unit, str]) -> list[Unit]:
+    def _solution(self, search: DomainSearch, units: Sequence[Unit]) -> Solution | None:
+        with self._trials.undone():
+            found = search.grow(units)
+            return None if found is None else search.shrink(found)
+
+    def _without_offenders(self, units: list[Unit], tried: Sequence[Unit], offenders: Mapping[Unit, str]) -> list[Unit]:
         left = self._protections.without(units, offenders)
         if self._trials.is_spent:
             # No round follows, and judging all that is left can take as long as the search did.
             return left
         if len(left) > FEW_UNITS and not self._rights.has_moves:
             # Drop at once what an exhausted queue or budget would refuse in the next rounds.
-            chosen = [unit for unit in solution.units if unit not in offenders]
+            chosen = [unit for unit in tried if unit not in offenders]
             refused, causes = self._offenders(list(dict.fromkeys(chosen + left))), set(offenders.values())
             left = [unit for unit in left if refused.get(unit) not in causes]
         self._trials.steps += UNIT_STEPS * len(left)
         return left
 
-    def _cheaper(self, search: DomainSearch, units: list[Unit], known: Cost | None) -> Victims | None:
+    def _cheaper(self, search: DomainSearch, units: list[Unit], nodes: Domain, known: Cost | None) -> Victims | None:
         """Return the cheapest allowed subset of a few units. The greedy choice can miss it, or find none."""
-        sets = search.subsets(units, known)
+        sets = search.subsets(units, known, with_spare=not self._goes_by_counts(nodes))
         priced = [(cost_of(one, self._now, len(self._budgets.violations(occupants_of(one)))), one) for one in sets]
         priced.sort(key=lambda pair: pair[0])
         cheaper = (one for cost, one in priced if known is None or cost.major < known.major)
@@ -585,7 +600,7 @@ class VictimSearch:
         these too, since in a backlog it searches every minute.
         """
         refused: list[tuple[set[Unit], set[str]]] = []
-        skips_moves = self._rights.has_moves and not self._preemptor.is_within_quota(self._occupants.cluster)
+        skips_moves = self._rights.has_moves and not self._is_within_quota
         for some in sets:
             units = set(some)
             if any(less < units and all(one.job.queue in queues for one in units - less) for less, queues in refused):
@@ -697,7 +712,7 @@ class VictimSearch:
             return None
 
         def reclaimable(units: list[Unit]) -> list[Unit]:
-            if not self._preemptor.is_within_quota(self._occupants.cluster):
+            if not self._is_within_quota:
                 # A moved pod would not wait for that room, but take its old place back from the borrower.
                 due = self._now + SLOW_SECONDS
                 units = [unit for unit in units if all(end_of(one.pod, self._now) <= due for one in unit.occupants)]
@@ -735,7 +750,13 @@ class VictimSearch:
                 forms = [forms[0], stay, f"{forms[0]}; {stay}", f"{forms[-1]}; {stay}"]
         retry_at = min(self._protections.retry_at, self._rights.retry_at)
         return NoVictims(
-            message=forms[-1], retry_at=retry_at, searched=searched, is_cut=is_cut, forms=tuple(forms), gave_up=gave_up
+            message=forms[-1],
+            retry_at=retry_at,
+            searched=searched,
+            is_cut=is_cut,
+            forms=tuple(forms),
+            gave_up=gave_up,
+            is_proof=forms[0] == ALL_GONE,
         )
 
 

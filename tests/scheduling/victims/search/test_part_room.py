@@ -22,12 +22,14 @@ from dra_scheduling.victims import move_gain
 from dra_scheduling.victims.actions import find_victims, may_join_moves
 from dra_scheduling.victims.combined_rights import CombinedRights
 from dra_scheduling.victims.consolidation import Consolidate, SpareDevices
+from dra_scheduling.victims.eviction_units import cost_of
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import waiting_preemptor
 from dra_scheduling.victims.reclaim_and_move import ReclaimAndMove
 from dra_scheduling.victims.room_times import RoomTimes
 from dra_scheduling.victims.search import candidates
 from dra_scheduling.victims.search.bounds import RoomBound
+from dra_scheduling.victims.search.domain_search import DomainSearch
 from dra_scheduling.victims.search.move_targets import MoveTargets
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.settings import DEFAULT_EVICTION
@@ -95,7 +97,9 @@ def drop_proofs(monkeypatch):
     monkeypatch.setattr(ReclaimAndMove, "rules_out", lambda *_: None)
     monkeypatch.setattr(MoveTargets, "any_has_place", lambda *_: True)
     monkeypatch.setattr(MoveTargets, "opens_to", lambda *_: None)
-    monkeypatch.setattr(CombinedRights, "exceeds_share_anywhere", lambda *_: False)
+    monkeypatch.setattr(CombinedRights, "exceeds_share_with", lambda *_: False)
+    monkeypatch.setattr(CombinedRights, "rules_out", lambda *_: None)
+    monkeypatch.setattr(candidates.Candidates, "lacks_only_room", lambda *_: False)
     for rights in (CombinedRights, ReclaimAndMove):
         monkeypatch.setattr(rights, "hopeless", lambda *_: {})
 
@@ -191,6 +195,56 @@ def test_a_gang_that_is_above_its_share_with_any_mix_of_models_has_no_search_for
     assert may_join_moves(*job_of(world), DEFAULT_EVICTION) is may_join
 
 
+def test_a_borrower_tries_no_move_on_a_node_of_a_model_that_takes_it_above_its_share(monkeypatch):
+    """Its share has room for one more of the model y, whose node has neither victims nor movable pods."""
+    pods = full("plain1", queue="c", priority=60) | full("plain2", queue="a", priority=60)
+    for name, card, size, priority in (("own", 0, 8, 10), ("fixed", 0, 60, 60), ("movable", 1, 8, 50)):
+        pods[name] = running("shared", card, size, queue="a", priority=priority)
+    pods |= {"small": running("shared", 0, 8, priority=60), "w": waiting(priority=50)}
+    pods |= {"short": waiting(cards=2, queue="c", count=4)}
+    quotas = {"a": with_models(x=0, y=1) | {"weight": 0}, "b": with_models(x=0, y=0), "c": with_models(x=2, y=2)}
+
+    assert_proofs_spare_all_trials(world_of(["shared", "plain1", "plain2"], pods, quotas), monkeypatch)
+
+
+def own_shares_on_other_cards():
+    """The borrower's own victims would make room in its share, but free a card only one at a time."""
+    pods = {f"own{card}": running("shared", card, 44, queue="a", priority=10) for card in range(2)}
+    pods |= {
+        f"s{card}-{at}": running("shared", card, 8, queue="a", priority=50) for card in range(2) for at in range(4)
+    }
+    pods |= full("plain") | {"w": waiting(priority=50), "short": waiting(cards=2, queue="c")}
+    return world_of(["shared", "plain"], pods, {"a": {"quota": 1, "weight": 0}, "b": 0, "c": 2})
+
+
+def test_a_borrowers_moves_are_judged_before_their_trial(monkeypatch):
+    assert_proofs_spare_all_trials(own_shares_on_other_cards(), monkeypatch)
+
+
+def test_a_borrower_that_moves_pods_prices_no_set_with_shares_of_other_cards(monkeypatch):
+    world = own_shares_on_other_cards()
+    (few,) = calls_to(lambda: victims_in(world), cost_of)
+    drop_proofs(monkeypatch)
+    (many,) = calls_to(lambda: victims_in(world), cost_of)
+
+    assert 10 * few < many
+
+
+def test_all_victims_together_are_not_searched_again_where_only_borrowers_run(monkeypatch):
+    def domains(others):
+        nodes = [f"plain{number}" for number in range(others)]
+        pods = {name: pod for node in nodes for name, pod in full(node, moves=False, priority=60, budget="all").items()}
+        pods |= {"own": running("plain", 0, queue="a", priority=10), "fixed": running("plain", 1, queue="c")}
+        pods["w"] = waiting(cards=2, priority=50)
+        world = world_of(["plain", *nodes], pods, {"a": 4, "b": 0, "c": 1}, budgets={"all": 0})
+        return calls_to(lambda: victims_in(world), DomainSearch.__init__)[0]
+
+    more = domains(4) - domains(2)
+    drop_proofs(monkeypatch)
+
+    assert 0 < more < domains(4) - domains(2)
+
+
 def test_the_nodes_without_a_borrowers_own_victims_share_one_look_at_its_share():
     def looks(others):
         nodes = [f"plain{number}" for number in range(others)]
@@ -198,7 +252,7 @@ def test_the_nodes_without_a_borrowers_own_victims_share_one_look_at_its_share()
         pods |= {name: pods[name] | {"priority": 10} for name in ("mig-0-0", "mig-1-0")}
         pods |= {"w": waiting(priority=50), "short": waiting(cards=2, queue="c")}
         world = world_of(["mig", *nodes], pods, {"a": 2, "b": 2 * others - 2, "c": 2})
-        return calls_to(lambda: victims_in(world), CombinedRights.exceeds_share_anywhere)
+        return calls_to(lambda: victims_in(world), CombinedRights.exceeds_share_with)
 
     assert looks(6) == looks(2) > [1]
 
