@@ -136,6 +136,8 @@ class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
     """Whether there may be victims even in the domains that were searched."""
     is_proof: bool = False
     """Whether no domain has room even with every allowed victim gone."""
+    refused_on: frozenset[str] | None = None
+    """The nodes on which victims would have made room, but may not go together; None if the search was not finished."""
 
 
 class VictimSearch:
@@ -728,7 +730,8 @@ class VictimSearch:
     def _failure(self, searched: int, *, is_cut: bool = False) -> NoVictims:
         refused, trials = self._candidates.refused, self._trials
         gave_up = self._gave_up or bool(trials.undecided) or (trials.is_spent and not is_cut)
-        if self._is_limited or gave_up:
+        refused_on = frozenset(node for nodes, refusal in refused if refusal is NOT_TOGETHER for node in nodes)
+        if is_limited := self._is_limited or gave_up:
             forms = [f"{NONE_FOUND} {AT_THE_LIMIT}"]
         elif self._is_proof:
             folded = fold(refusal for _, refusal in refused)
@@ -757,6 +760,7 @@ class VictimSearch:
             forms=tuple(forms),
             gave_up=gave_up,
             is_proof=forms[0] == ALL_GONE,
+            refused_on=None if is_limited else refused_on,
         )
 
 

@@ -32,6 +32,7 @@ from dra_scheduling.victims.search.bounds import RoomBound
 from dra_scheduling.victims.search.domain_search import DomainSearch
 from dra_scheduling.victims.search.move_targets import MoveTargets
 from dra_scheduling.victims.search.trials import Trials
+from dra_scheduling.victims.search.victim_search import VictimSearch
 from dra_scheduling.victims.settings import DEFAULT_EVICTION
 from dra_scheduling.wire import read
 
@@ -243,6 +244,16 @@ def test_all_victims_together_are_not_searched_again_where_only_borrowers_run(mo
     drop_proofs(monkeypatch)
 
     assert 0 < more < domains(4) - domains(2)
+
+
+def test_a_search_is_not_repeated_on_own_models_if_it_failed_only_on_those(monkeypatch):
+    pods = full("plain0", moves=False) | full("plain1", moves=False) | {"w": waiting(cards=2)}
+    world = world_of(["plain0", "plain1"], pods, {"a": with_models(x=2, y=0), "b": with_models(x=1, y=2)})
+    (runs,) = calls_to(lambda: victims_in(world), VictimSearch.run)
+    monkeypatch.setattr("dra_scheduling.victims.actions._Searches._has_quota_on", lambda *_: False)
+
+    assert calls_to(lambda: victims_in(world), VictimSearch.run) == [runs + 1]
+    assert victims_in(world) is None
 
 
 def test_the_nodes_without_a_borrowers_own_victims_share_one_look_at_its_share():
