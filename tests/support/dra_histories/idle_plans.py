@@ -39,6 +39,7 @@ class IdleKeeper:
     def __init__(self, world) -> None:
         self._world = world
         self._spells: dict[object, IdleSpell] = {}
+        self.renewals = 0
 
     def act(self, verb: str, workload) -> None:
         world = self._world
@@ -62,6 +63,7 @@ class IdleKeeper:
         if pod.is_active and pod in self._spells and self._spells[pod].since == since:
             self._spells[pod] = IdleSpell(since, floor(self._world.stage.api.time))
             self._write(pod, self._spells[pod])
+            self.renewals += 1
             self._world.after(RENEWAL_SECONDS, lambda: self._prove(pod, since))
 
     def _write(self, pod, spell: IdleSpell | None) -> None:

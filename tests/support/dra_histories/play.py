@@ -70,6 +70,8 @@ CLOUD_REST_SECONDS = 1500.0
 LONGEST_UNREST = 3 * 3600.0
 MOST_EVENTS, MOST_IDLE_TURNS = 800, 5000
 """A loop of evictions, or a scheduler that never sleeps, ends the history early."""
+TURNS_A_RENEWAL = 3
+"""The proofs of a pod that idles for a month are no events, but the world writes each and the scheduler reads it."""
 EVENTS_A_NODE = 60
 SLEEP_SECONDS = 300.0
 """A turn of the scheduler after so long a pause is not idle: a history may last for weeks."""
@@ -101,7 +103,11 @@ def _play(plan: Plan, watch: Callable[[World], None], moves: set[float]) -> ev.H
     last, history, idle = max((one.time for one in plan.steps), default=0), world.history, 0
     rest = plan.rest_seconds or (CLOUD_REST_SECONDS if plan.cloud else REST_SECONDS)
     most = MOST_EVENTS + EVENTS_A_NODE * len(plan.nodes) * plan.is_real_size
-    while len(history) < most and idle < MOST_IDLE_TURNS and history[-1][0] < last + LONGEST_UNREST:
+    while (
+        len(history) < most
+        and idle < MOST_IDLE_TURNS + TURNS_A_RENEWAL * outside.idle_keeper.renewals
+        and history[-1][0] < last + LONGEST_UNREST
+    ):
         end, known, before = max(last, history[-1][0]) + rest, len(history), world.now
         watch(world)
         if not (idle or world.down_until or plan.is_real_size):
@@ -150,7 +156,7 @@ class Outside:
         self._definitions = {one.name: one.models for one in plan.queues}
         self._wishes = {one.name: one for one in plan.wishes}
         self._workloads: dict[str, Workload] = {}
-        self._idle = IdleKeeper(world)
+        self.idle_keeper = IdleKeeper(world)
         for node in plan.nodes:
             world.set_node(node)
         for queue in plan.queues:
@@ -183,7 +189,7 @@ class Outside:
             workload.take_back() if step.verb == "take back" else workload.kueue.set_taken_back(is_taken_back=False)
             workload.wake()
         elif workload is not None and not workload.is_stopped:
-            self._idle.act(step.verb, workload) if step.verb in IDLE_VERBS else self._on_workload(step, workload)
+            self.idle_keeper.act(step.verb, workload) if step.verb in IDLE_VERBS else self._on_workload(step, workload)
 
     def _unknown_to_checker(self, step: Step) -> None:
         world = self._world
