@@ -282,3 +282,7 @@ def test_a_service_stays_up_if_a_later_pod_displaces_a_gang_and_leaves_room():
 
 def test_two_queues_halve_the_partitions_beside_limits_of_models():
     assert judged(plan_of(10_007_030))[1] == []
+
+
+def test_the_gpus_that_another_scheduler_has_won_are_not_shared_out_while_nodes_are_missing():
+    assert judged(plan_of(42_000_026))[1] == []

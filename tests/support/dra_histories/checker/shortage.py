@@ -94,6 +94,8 @@ def _left(books: Books, account: str) -> float:
     pods = [one for one in books.pods.values() if one.node in nodes]
     kept = gpus(one for one in pods if one.runs and one.node in missing)
     outside = gpus(one for one in pods if one.gang.workload.queue not in books.queues)
+    # The winner of a collision is another scheduler's pod, which the history does not list.
+    outside += gpus(one for one in books.colliding if one.node in nodes and one.node not in missing)
     return sum(one.gpus - len(one.uncounted) for name, one in nodes.items() if name not in missing) + kept - outside
 
 
