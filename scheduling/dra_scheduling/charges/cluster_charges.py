@@ -327,6 +327,11 @@ class ClusterCharges:
                 found[name] = min(amount, found.get(name, amount))
         return found
 
+    def demand_anywhere(self, pod: Pod) -> Amounts:
+        """Return the `demand` of a pending pod with each model that it may get, even far from its volumes."""
+        demand = self.demand((pod,))
+        return {**self._requests.models_anywhere(pod), **demand} if self._requests else demand
+
     def takes_partitions(self, pod: Pod) -> bool:
         """Whether the pod asks for partitions, and for no other GPUs."""
         return self.book() is not None and self._is_partition(pod.key)

@@ -501,7 +501,7 @@ class QueueLimits:
         undecided = [] if payer.stage is Stage.PENDING else list(self._of_other_models(book, payer, asking))
         ceilings = [self._seen_by(asking, one) for one in self._ceilings(book, payer, names)]
         if any(isinstance(one, _LeftOfCluster) for one in ceilings):
-            asked = {**self._charges.optional_models((asking,)), **self._charges.demand((asking,))}
+            asked = self._charges.demand_anywhere(asking)
             ceilings = [self._with_new_nodes(asking, one, asked) for one in ceilings]
         if payer.queue == self._not_borrowing:
             ceilings += self._quotas(book, payer.queue, self._sources.tree.models.with_quota)

@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import reduce
 from heapq import nlargest
 from itertools import chain, product
-from operator import or_
+from operator import and_, or_
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import add_amounts, add_count, exchange, keep_bounded, plus
-from dra_scheduling.charges.card_index import KEPT_ANSWERS, CardIndex, Cards
+from dra_scheduling.charges.card_index import ALL_CARDS, KEPT_ANSWERS, CardIndex, Cards
 from dra_scheduling.charges.card_users import CardUser, UserReader, count_user
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, OUTSIDE_QUEUES, Figure, Stage
@@ -21,6 +21,8 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE, has_devices
 from dra_scheduling.queues.bottlenecks import Bottleneck
+from dra_scheduling.volumes.pod_volumes import bound_access
+from dra_scheduling.volumes.topology import Access
 
 MOST_BOTTLENECKS = 16
 """So many sets of cards are looked at, those with the largest pending requests."""
@@ -56,7 +58,7 @@ class UsableRequests:
         self._held: dict[Place, _Held] = {}
         self._partitions: dict[tuple[str, bool], int] = {}
         self._limits: _Limits | None = None
-        self._models: dict[CardUser, _ModelUse] = {}
+        self._models: dict[tuple[CardUser, tuple[Access, ...]], _ModelUse] = {}
         self._revisions: object = None
         self._bottlenecks: list[Bottleneck] | None = None
         self.is_outdated = False
@@ -88,26 +90,35 @@ class UsableRequests:
     def models_of(self, pods: Iterable[Pod]) -> Iterator[tuple[str, int, bool]]:
         """Yield each optional model of these pending pods with its amount, and whether the pod can use nothing else."""
         users = self.waiting().users
-        for user in filter(None, (users.get(pod.key) for pod in pods)):
-            yield from self._model_use(user).optional
+        for pod in pods:
+            if user := users.get(pod.key):
+                yield from self._model_use(user, pod).optional
 
-    def _model_use(self, user: CardUser) -> _ModelUse:
-        if (known := self._models.get(user)) is not None:
+    def models_anywhere(self, pod: Pod) -> dict[str, int]:
+        """Return the optional models of a pending pod wherever its volumes are, since a new node may be beside them."""
+        user = self.waiting().users.get(pod.key)
+        return {name: amount for name, amount, _ in self._model_use(user, None).optional} if user else {}
+
+    def _model_use(self, user: CardUser, pod: Pod | None) -> _ModelUse:
+        """Return the user's models within reach of the pod's volumes. These are read anew: binding touches no entry."""
+        accesses = bound_access(self._book.reader.sources.volumes, pod) if pod and pod.spec.volumes else ()
+        if (known := self._models.get((user, accesses))) is not None:
             return known
         index = self.index
-        cards = {need: index.usable(user.card_filter, need.resource, 1) for need in user.needs}
-        allowed = next((user.cards(need, index, self._tree) for need in cards if need.resource == GPU), 0)
-        gpus = allowed or index.usable(user.card_filter, GPU, 1)
+        near = reduce(and_, (index.meeting_any(terms) for terms in accesses if terms is not None), ALL_CARDS)
+        cards = {need: near & index.usable(user.card_filter, need.resource, 1) for need in user.needs}
+        allowed = near & next((user.cards(need, index, self._tree) for need in cards if need.resource == GPU), 0)
+        gpus = allowed or near & index.usable(user.card_filter, GPU, 1)
         optional = [
             (need.resource, need.amount, bool(gpus) and not gpus & ~some)
             for need, some in cards.items()
             if need.is_optional and some and (some & gpus or not some & index.of(GPU))
         ]
-        return keep_bounded(self._models, user, _ModelUse(optional, allowed), KEPT_ANSWERS)
+        return keep_bounded(self._models, (user, accesses), _ModelUse(optional, allowed), KEPT_ANSWERS)
 
     def needs_one_of(self, pod: Pod, models: Iterable[str]) -> bool:
         """Whether a pending pod can use no GPUs but those of these models."""
-        others = self._model_use(self.waiting().users[pod.key]).gpus
+        others = self._model_use(self.waiting().users[pod.key], pod).gpus
         for name in models:
             others &= ~self.index.of(name)
         return not others

@@ -92,12 +92,17 @@ def migrated_access(volume: PersistentVolume, plugin: MigratedPlugin) -> Access:
     )
 
 
+def possible_access(volume: PersistentVolume) -> Access:
+    """Return where the volume is accessible with or without CSI migration, for callers that know no CSINodes."""
+    if (access := volume_access(volume)) is None or (in_tree := in_tree_attachable(volume.spec)) is None:
+        return access
+    migrated = migrated_access(volume, PLUGINS[in_tree.plugin])
+    return None if migrated is None else access + migrated
+
+
 def may_access(volume: PersistentVolume, labels: Labels) -> bool:
-    """Return whether a node can access the volume with or without CSI migration, for callers that know no CSINodes."""
-    if is_accessible(volume_access(volume), labels):
-        return True
-    in_tree = in_tree_attachable(volume.spec)
-    return in_tree is not None and is_accessible(migrated_access(volume, PLUGINS[in_tree.plugin]), labels)
+    """Return whether a node with these labels is within the volume's `possible_access`."""
+    return is_accessible(possible_access(volume), labels)
 
 
 def inline_disks(volume: Volume) -> Iterator[InlineDisk]:

@@ -19,14 +19,17 @@ def next_turn(name: str, now: float, pause: int) -> float:
 
 
 def urgent_sets(cluster: Cluster, line: WaitingLine) -> dict[WaitingSet, None]:
-    """Return the line's sets that are never put off. They are judged anew only if their queue has changed."""
+    """Return the line's sets that are never put off. They are judged anew only if their queue or the cards change."""
     job = cluster.jobs.job_of(pod := line.any_pod)
     is_borrower = cluster.queues and not (job.manager or cluster.jobs.serves(pod))
     if not (is_borrower and cluster.charges.is_preemptible(pod, job)):
         return line.sets
     table, leaf = cluster.shares.current(), cluster.queues.leaf(job.queue)
     used, spare = table.charges.staying(leaf), own_placeholders(cluster.charges, job.queue, job.priority)
-    if line.judged_by != (basis := (used, spare, table.deserved(leaf), table.contended, table.tree.revision)):
+    # The cards decide which models a job can reach, and so by which quotas it is judged.
+    cards = cluster.charges.cards() if table.tree.models.with_quota else None
+    revisions = table.tree.revision, cards, cards and cards.revision
+    if line.judged_by != (basis := (used, spare, table.deserved(leaf), table.contended, revisions)):
         line.judged_by, line.urgent, line.unjudged = (dict(used), *basis[1:]), {}, dict(line.sets)
     for equal in line.unjudged:
         own = cluster.jobs.job_of(pod := equal.first[0].pod)
