@@ -92,6 +92,8 @@ class SizeGroup(NamedTuple):
 
     least: tuple[PodSizes, ...]
     sets: list[WaitingSet]
+    are_all_with_devices: bool
+    """Whether each pod of these jobs is known to ask for devices. A gang's launcher may lack only cpu."""
 
 
 class Prechecks:
@@ -155,10 +157,15 @@ class Prechecks:
     def groups(self, line: WaitingLine) -> list[SizeGroup]:
         """Return the line's sets by the devices that they ask for. Hundreds of sets make only a few groups."""
         if (known := self._groups.get(line.terms)) is None or known[0] is not line.revision:
-            by_devices = grouped_by(line.sets, lambda one: tuple([(*it[:2], it.wanted) for it in self.sizes(one)]))
-            groups = [SizeGroup(least_of(map(self.sizes, some)), some) for some in by_devices.values()]
+            by_devices = grouped_by(line.sets, self._devices_of).items()
+            groups = [SizeGroup(least_of(map(self.sizes, some)), some, are_all) for (_, are_all), some in by_devices]
             known = self._groups[line.terms] = line.revision, groups
         return known[1]
+
+    def _devices_of(self, equal: WaitingSet) -> tuple[Hashable, bool]:
+        """Return the devices that the set's jobs ask for, and whether that covers all their pods."""
+        sizes = self.sizes(equal)
+        return tuple([(*one[:2], one.wanted) for one in sizes]), bool(sizes) and sizes[0].pods == len(equal.first)
 
     def may_start_any(self, group: SizeGroup) -> bool:
         """Whether a job of the group may get room, be it idle, coming free or that of victims. A no is a proof."""

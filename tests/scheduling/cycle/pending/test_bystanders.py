@@ -88,6 +88,19 @@ def test_the_cpus_of_a_bystander_go_at_once_to_a_borrower_without_devices() -> N
     assert world.placed == {"small": "busy"}
 
 
+def test_the_cpus_of_a_bystander_go_at_once_to_the_launcher_of_a_borrowing_gang() -> None:
+    world = with_backlog()
+    pods = {"launcher": {"group": "g", "cpu": 4, "selector": {"model": "x"}}, "worker": {"group": "g", "gpus": 2}}
+    world.put(*objects({"groups": {"g": {"min": 2, "queue": "b"}}, "pods": pods}))
+    world.settle(2 * FEW_SETS)
+    assert not world.started
+
+    world.end("theirs")
+    world.run()
+
+    assert world.placed == {"launcher": "busy", "worker": "idle"}
+
+
 @pytest.mark.parametrize(("cpu_quota", "asks"), [(0, 0), (8_000, 1)])
 def test_a_new_bystander_makes_victims_only_by_shrinking_the_remainder(cpu_quota: int, asks: int) -> None:
     quota = {"quota": 1, "resources": {"cpu": {"quota": cpu_quota, "limit": -1}}}
