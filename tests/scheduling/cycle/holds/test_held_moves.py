@@ -167,6 +167,22 @@ def test_a_move_is_tried_only_once_a_terminating_pod_has_left_its_devices(*, is_
     assert (bool(moves), world.victims) == (is_gone, ["l"] * is_gone)
 
 
+@pytest.mark.parametrize("has_terminating_pod", [False, True])
+def test_a_member_moves_into_the_room_that_a_smaller_one_leaves(*, has_terminating_pod: bool) -> None:
+    member = {"group": "g", "moves": True}
+    pods = {"large": {"runs": "a", "gpus": 2, **member}, "small": {"runs": "b", "gpus": 1, **member}}
+    pods |= {name: {"runs": name, "gpus": 1} for name in "bc"} | {"h": {"gpus": 3, "selector": {HOSTNAME: "a"}}}
+    pods |= {"d": {"runs": "d", "gpus": 2, "deleting": has_terminating_pod}}
+    nodes = {"a": {"gpus": 3}, "b": {"gpus": 3}, "c": {"gpus": 2}, "d": {"gpus": 2}}
+    said = {"nodes": nodes, "pods": pods, "groups": {"g": {"min": 2}}, "quotas": {"default-queue": 16}}
+    world = VictimWorld(objects_of(said))
+
+    world.run()
+
+    assert sorted(world.victims) == ["large", "small"]
+    assert sorted(one.node for one in world.scheduler.cluster.holds.of_kind(MOVE)) == ["b", "c"]
+
+
 def test_a_new_leader_finds_the_place_of_a_moved_pod_beside_a_reservation() -> None:
     pods = {"bare": {"runs": "a", "gpus": 2}, "l": {"runs": "b", "gpus": 2, "moves": True}}
     pods |= {"other": {"runs": "c", "gpus": 3}, "large": {"gpus": 4, "selector": {HOSTNAME: "c"}}}
