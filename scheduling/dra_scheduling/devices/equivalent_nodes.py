@@ -109,7 +109,7 @@ class DeviceStates:
 
 
 def _is_special(pool: PoolOnNode) -> bool:
-    return pool.pool.problem is not None or any(view.indexed_slice.takes_of_node for view in pool.slice_views)
+    return pool.pool.problem is not None or pool.takes_of_node
 
 
 def _content(free: FreeDevices) -> Hashable:

@@ -138,9 +138,7 @@ class NodeHost(ResourceHost):
         """Return the devices of all claims; nothing if no device in reach takes resources of the node."""
         resolved = self._resolved
         if not any(item.allocation is not None for item in resolved.claims) and not any(
-            view.indexed_slice.takes_of_node
-            for pool in self._pools.on_node(self.state.place)
-            for view in pool.slice_views
+            pool.takes_of_node for pool in self._pools.on_node(self.state.place)
         ):
             return ()
         return self.all_devices()

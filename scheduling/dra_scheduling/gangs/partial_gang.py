@@ -163,8 +163,7 @@ class PartialGang:
             pool for pool in reached if any(pool.verdict(criteria).matching for criteria in query.all_criteria)
         )
         devices = query.node_devices(pools, cluster.ledger)
-        takes_of_node = any(view.indexed_slice.takes_of_node for pool in pools for view in pool.slice_views)
-        if devices is None or takes_of_node:
+        if devices is None or any(pool.takes_of_node for pool in pools):
             return node
         return (
             state.signature,

@@ -208,9 +208,13 @@ class Candidates:
             # The limit of a model shows only where such a device is free.
             return False
         (node,) = nodes
+        state = self._cluster.nodes[node]
+        if any(pool.takes_of_node for pool in self._cluster.pools.on_node(state.place)):
+            # The cpu and memory that devices take show only once these are chosen.
+            return False
         counts = self._rooms[0].on(node)
         return counts is not None and not any(
-            (query and not query.is_plain) or first_refusal(one.checks, self._cluster.nodes[node])
+            (query and not query.is_plain) or first_refusal(one.checks, state)
             for one, query in counts.least.queries.items()
         )
 
