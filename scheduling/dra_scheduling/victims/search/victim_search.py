@@ -547,8 +547,11 @@ class VictimSearch:
                 self._protections.without(left, offenders)
                 return NOT_TOGETHER
             if not offenders:
-                if (solution := self._solution(search, left)) is None:
-                    return self._trials.refusal(nodes) if left is units else NOT_TOGETHER
+                with self._trials.undone():
+                    if (grown := search.grow(left)) is None:
+                        # Asked while the victims are still gone, the refusal names what they cannot mend.
+                        return self._trials.refusal(nodes) if left is units else NOT_TOGETHER
+                    solution = search.shrink(grown)
                 found = self._accepted(self._with_own(search, solution, left) if frees_quota else solution)
                 if isinstance(found, Victims):
                     return found
@@ -557,11 +560,6 @@ class VictimSearch:
             left = self._without_offenders(left, chosen, offenders)
             if self._trials.is_spent:
                 return NOT_TOGETHER
-
-    def _solution(self, search: DomainSearch, units: Sequence[Unit]) -> Solution | None:
-        with self._trials.undone():
-            found = search.grow(units)
-            return None if found is None else search.shrink(found)
 
     def _without_offenders(self, units: list[Unit], tried: Sequence[Unit], offenders: Mapping[Unit, str]) -> list[Unit]:
         left = self._protections.without(units, offenders)
