@@ -757,7 +757,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.38.0
+          image: dra-scheduler:0.39.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -857,7 +857,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.38.0
+          image: dra-scheduler:0.39.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -957,7 +957,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.38.0
+          image: dra-scheduler:0.39.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -1057,7 +1057,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.38.0
+          image: dra-scheduler:0.39.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
