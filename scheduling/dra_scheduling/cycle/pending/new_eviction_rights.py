@@ -11,7 +11,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
-from dra_scheduling.cycle.pending.bystanders import bears_on_remainder, is_bystander
+from dra_scheduling.cycle.pending.bystanders import is_bystander
 from dra_scheduling.cycle.pending.scheduling_queue import RETRY_INTERVAL, SchedulingQueue
 from dra_scheduling.disruption.pod_disruption_budgets import is_ready
 from dra_scheduling.jobs.members.membership import named_membership
@@ -157,8 +157,9 @@ class VictimChanges(LoopPart):
 
     def _counts_for_quotas(self, pod: Pod) -> bool:
         """Whether the pod takes of a quota. A bystander can only shrink what the written quotas leave of cpu."""
-        cluster = self._cluster
-        return bool(cluster.queues) and (not is_bystander(cluster, pod) or bears_on_remainder(cluster))
+        if not (tree := self._cluster.queues):
+            return False
+        return not is_bystander(self._cluster, pod) or not tree.remainder.written.keys().isdisjoint(NODE_RESOURCES)
 
     def _jobs_changed(self, pods: Sequence[Pod]) -> None:
         if any(self._cluster.placements.takes_room(pod.metadata.uid) for pod in pods):

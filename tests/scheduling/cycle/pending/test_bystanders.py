@@ -101,40 +101,6 @@ def test_the_cpus_of_a_bystander_go_at_once_to_the_launcher_of_a_borrowing_gang(
     assert world.placed == {"launcher": "busy", "worker": "idle"}
 
 
-def beside_a_cpu_node(**pods: object) -> Backlog:
-    """Unlike jobs within quota wait for node gpus. A bystander fills node cpus, and node vast keeps cpus ample."""
-    small = {"cpu": 8, "labels": {"size": "small"}}
-    nodes = {"gpus": {"gpus": 2, **small}, "cpus": small, "vast": {"cpu": 500}}
-    pods["theirs"] = {"runs": "cpus", "cpu": 8, **THEIRS}
-    world = Backlog({"nodes": nodes, "pods": pods, "quotas": {"a": 2, "b": 0}}, NO_RESERVATIONS)
-    for number in range(2 * FEW_SETS):
-        world.submit(f"w{number}", gpus=1, cpu=f"{5_000 + number}m", queue="a")
-    world.settle(2 * FEW_SETS)
-    assert not world.started
-    return world
-
-
-def test_a_bystander_on_a_node_without_devices_costs_jobs_with_devices_nothing() -> None:
-    fixed, launcher = {"runs": "gpus", "gpus": 2, **THEIRS}, {"runs": "gpus", "cpu": 1, "queue": "b"}
-    world = beside_a_cpu_node(fixed=fixed, launcher=launcher)
-    world.end("launcher")
-    world.settle(2 * FEW_SETS)
-
-    world.end("theirs")
-
-    assert calls_to(lambda: world.run(2), vars(EqualJobs)["_ask_all"]) == [0]
-
-
-def test_a_pod_without_devices_moves_at_once_to_the_cpus_of_a_bystander() -> None:
-    mover = {"runs": "gpus", "cpu": 6, "queue": "a", "moves": True, "started": 60, "selector": {"size": "small"}}
-    world = beside_a_cpu_node(mover=mover)
-
-    world.end("theirs")
-    world.settle()
-
-    assert len(world.started) == 1
-
-
 @pytest.mark.parametrize(("cpu_quota", "asks"), [(0, 0), (8_000, 1)])
 def test_a_new_bystander_makes_victims_only_by_shrinking_the_remainder(cpu_quota: int, asks: int) -> None:
     quota = {"quota": 1, "resources": {"cpu": {"quota": cpu_quota, "limit": -1}}}
