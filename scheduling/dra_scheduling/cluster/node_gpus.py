@@ -1,6 +1,6 @@
 """The GPUs of a node, be they a device plugin's or a DRA driver's, and whether one pod has them all."""
 
-from collections.abc import Hashable, Iterator, Mapping
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 from contextlib import suppress
 
 from dra_scheduling.allocation.claims.validation import class_selector_texts
@@ -10,6 +10,7 @@ from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.cluster.faulty_pods import working_devices
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.device_criteria import DeviceCriteria, device_criteria, selection
+from dra_scheduling.devices.mig_profiles import CARD_PARTS, parts_of_resource
 from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.devices.pool_shares import PARENT, UUID
 from dra_scheduling.devices.product_names import device_model
@@ -53,15 +54,34 @@ class NodeGpus:
         others = (one for one in self._cluster.placements.pods_on(state.node.name) if one.key != pod.key)
         if any(self._of_plugin(state, one) or self._of_pools(pools, one) for one in others if one.spec.node_name):
             return False
-        if taken := self._of_plugin(state, pod):
-            # Unlike `allocatable`, the capacity still counts a GPU that has failed.
-            amounts = in_base_units((state.node.status.allocatable | state.node.status.capacity).items())
-            return all(taken.get(name, 0) >= some for name, some in amounts.items() if counts_for(self._gpu, name))
+        taken = self._of_plugin(state, pod)
+        # Unlike `allocatable`, the capacity still counts a GPU that has failed.
+        amounts = in_base_units((state.node.status.allocatable | state.node.status.capacity).items())
+        announced = {name: some for name, some in amounts.items() if some and counts_for(self._gpu, name)}
+        rest = set(pools)
+        for name in announced.keys() | taken.keys():
+            twins = self._twins(state, name).intersection(pools)
+            if taken:
+                # A plugin that has stopped announces nothing, and then only a driver tells how many cards there are.
+                total = announced.get(name) or (len(self._cards(pools, twins)) if _is_whole_card(name) else 0)
+                if not 0 < total <= taken.get(name, 0):
+                    return False
+                rest -= twins
+            elif not twins:
+                return False
         whole = [one.device_id for one in self._of_pools(pools, pod) if not one.share_id]
         mine = {(id_.pool_key, card_of(one)) for id_, one in self._published(whole) if PARENT not in one.attributes}
-        found = filter(None, map(self._cluster.pools.find, pools))
+        return bool(taken or mine) and self._cards(pools, rest) <= mine
+
+    def _twins(self, state: NodeState, resource: str) -> frozenset[PoolKey]:
+        """Return the pools whose devices are those of a plugin's resource."""
+        return frozenset() if state.has_separate_devices else self._cluster.two_ways.pools_for(resource, state.place)
+
+    def _cards(self, pools: Mapping[PoolKey, set[str]], keys: Iterable[PoolKey]) -> set[tuple[PoolKey, Hashable]]:
+        """Return the cards of the pools with these keys, given the other devices of each pool."""
+        found = filter(None, map(self._cluster.pools.find, keys))
         every = [DeviceID(*pool.key, name) for pool in found for name in pool.current.homes.keys() - pools[pool.key]]
-        return bool(mine) and all((id_.pool_key, card_of(one)) in mine for id_, one in self._published(every))
+        return {(id_.pool_key, card_of(one)) for id_, one in self._published(every)}
 
     def _published(self, devices: list[DeviceID]) -> Iterator[tuple[DeviceID, Device]]:
         return ((one, device) for one in devices if (device := self._cluster.pools.device(one)))
@@ -87,6 +107,10 @@ class NodeGpus:
         """Return the pod's GPUs, published or not, given the other devices of each pool."""
         results = (one for claim in self._cluster.claims.of_pod(pod) for one in working_devices(claim))
         return [one for one in results if (key := one.device_id.pool_key) in pools and one.device not in pools[key]]
+
+
+def _is_whole_card(resource: str) -> bool:
+    return parts_of_resource(resource) == CARD_PARTS and not resource.endswith(".shared")
 
 
 def _is_of_card(device: Device) -> bool:

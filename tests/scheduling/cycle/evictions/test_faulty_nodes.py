@@ -18,6 +18,7 @@ from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import CORDON_TAINT, Node, NodeCondition
 from dra_scheduling.model.slices import CELDeviceSelector, DeviceClass, DeviceSelector, ResourceSlice
 from dra_scheduling.settings.table import SCHEDULING_SETTINGS
+from dra_scheduling.state.node_state import SEPARATE_DEVICES
 from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import read
 from kube_cel.quantity import Quantity
@@ -121,6 +122,30 @@ def test_a_gpu_that_the_plugin_no_longer_offers_still_counts(gpus, evicted):
     status = (node := world.find(Node, "n0")).status
     fewer = status.allocatable | {GPU_NAME: Quantity.parse("1")}
     world.put(replace(node, status=replace(status, capacity=status.allocatable, allocatable=fewer)))
+    taint(world, "n0")
+
+    assert world.step(100) == evicted
+
+
+@pytest.mark.parametrize("left", [{}, {GPU_NAME: Quantity.parse("0")}])
+@pytest.mark.parametrize(("published", "gpus", "evicted"), [(2, 1, []), (2, 2, ["p"]), (0, 1, [])])
+def test_after_the_plugin_has_stopped_only_a_driver_tells_how_many_gpus_there_are(published, gpus, evicted, left):
+    driver = {"nodes": {"n0": {"gpus": published}}} if published else {}
+    world = world_of({"p": {"gpus": gpus, "runs": "n0", "by": "plugin"}}, served_by="plugin", more=driver)
+    status = (node := world.find(Node, "n0")).status
+    rest = {name: some for name, some in status.allocatable.items() if name != GPU_NAME} | left
+    world.put(replace(node, status=replace(status, capacity=rest, allocatable=rest)))
+    taint(world, "n0")
+
+    assert world.step(100) == evicted
+
+
+@pytest.mark.parametrize("by", ["plugin", "template"])
+@pytest.mark.parametrize(("separate", "evicted"), [("false", ["p"]), ("true", [])])
+def test_the_gpus_of_a_plugin_and_a_driver_add_up_only_if_they_are_separate(separate, evicted, by):
+    world = world_of({"p": {"gpus": 2, "runs": "n0", "by": by}}, more={"nodes": {"n0": {"has": {GPU_NAME: "2"}}}})
+    node = world.find(Node, "n0")
+    world.put(replace(node, metadata=replace(node.metadata, annotations={SEPARATE_DEVICES: separate})))
     taint(world, "n0")
 
     assert world.step(100) == evicted
