@@ -107,6 +107,15 @@ YOUNG = [A._replace(preempt_after=100), *running("v", 2, minimum=1, queue="a")]
 SYSTEM = {"is_system": True, "priority": 10**9}
 
 
+def reclaimed_leader(*places):
+    """Its two workers lose their places, and these queues then have one each. It borrows only with both."""
+    first = ev.Held(places=(ev.Place("m", "a", 1),) * 2)
+    then = ev.Held(places=tuple(ev.Place("n", queue, 1) for queue in places))
+    leader = [A, B._replace(quota=4), OTHER_RACK, ev.Submitted("v", queue="a"), *LEADER[1:], first]
+    job = [*pending("p", gpus=4, queue="b"), *evicted("v0", reason="Reclaim")]
+    return [*leader, 10, OTHER_RACK._replace(is_cordoned=True), then, 20, *job]
+
+
 def reserved(pod):
     return ev.Held((("n", (pod,)),))
 
@@ -501,6 +510,9 @@ CASES = SERVICE_CASES | {
     "workers follow their leader": ("", [*LEADER, 100, *WORKERS, *bound("v", 1, 2), 1000, ev.Stopped()]),
     "only one does": ("part", [*LEADER, 100, *WORKERS, *bound("v", 1)]),
     "the leader has started in vain": ("right", [*LEADER, *WORKERS, 100, *stale("v0")]),
+    "a leader borrows the room that has moved": ("", reclaimed_leader("a", "a")),
+    "that room is held no more": ("cause quota", reclaimed_leader()),
+    "only another queue has places": ("cause quota", reclaimed_leader("b", "b")),
     "the leader's room was lost": ("", [*LEADER, *WORKERS, 5, ev.Acted("lose", "m"), 100, *stale("v0")]),
     "a job is evicted three times": ("", restarted(3)),
     "and a fourth time": ("rest", restarted(4)),

@@ -6,6 +6,7 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.cards import DRA, PLUGIN, WAYS, in_way
 from dra_histories.failures import judged
 from dra_histories.mixed_plans import plan_of
+from dra_histories.node_fault_plans import REPORT
 from dra_histories.plans import Plan, Step, Wish
 from dra_histories.two_way_plans import SWITCH
 
@@ -286,3 +287,22 @@ def test_two_queues_halve_the_partitions_beside_limits_of_models():
 
 def test_the_gpus_that_another_scheduler_has_won_are_not_shared_out_while_nodes_are_missing():
     assert judged(plan_of(42_000_026))[1] == []
+
+
+def test_a_leader_still_borrows_the_room_for_its_workers_after_that_has_moved():
+    wishes = [Wish("serve", "LWS", "b", gpus=2, size=4, is_staged=True, warm_up=100), Wish("pod", "Pod", "a")]
+    steps = Step(70, REPORT, "n1"), Step(90, "submit", "pod")
+    history, found = judged(plan([4, 4, 4], wishes, *steps, queues=[ev.QueueSet("a", 6), ev.QueueSet("b", 6)]))
+
+    assert found == []
+    assert [(one.pod, one.reason) for _, one in history if isinstance(one, ev.Evicted)] == [("serve-0", ev.RECLAIM)]
+
+
+@pytest.mark.parametrize(("gpus", "evicted"), [(3, []), (4, ["serve-0"])])
+def test_a_pod_of_a_stopped_plugin_leaves_a_faulty_node_only_if_it_has_all_gpus(gpus, evicted):
+    steps = Step(1, SWITCH, "n0", WAYS.index(DRA)), Step(20, REPORT, "n0")
+    known = plan([4], [Wish("serve", "Deployment", gpus=gpus, size=1)], *steps)
+    history, found = judged(known._replace(nodes=(in_way(known.nodes[0], PLUGIN),)))
+
+    assert found == []
+    assert [one.pod for _, one in history if isinstance(one, ev.Evicted)] == evicted

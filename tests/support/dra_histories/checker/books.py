@@ -532,15 +532,24 @@ class Books:
         """Return what the queue uses, and what it is promised."""
         return self.used(queue, model) + gpus(self.below(queue, self.promised, model))
 
-    def held_for_later(self, queue: ev.QueueSet) -> int:
-        """Return what the queue is charged for the later pods of leaders that are bound or nominated."""
-        held = 0
+    def held_for_later(self, queue: ev.QueueSet) -> float:
+        """Return what the queue is charged for the later pods of leaders that are bound or nominated.
+
+        Room that was lost may have moved. It counts as far as the queue has places that no other leader accounts for.
+        """
+        held = stored = lost = 0
         for gang in self.gangs.values():
             placed = [one for one in gang.members if one.runs or (one.is_nominated and not one.node)]
-            if gang.reached is None and not gang.lost_room and self.below(queue, placed):
+            if gang.reached is None and self.below(queue, placed):
                 lacking = Counter(gang.needs.minimum) - Counter(one.made.part for one in placed)
-                held += sum(each * lacking[part] for part, each in gang.needs.later.items())
-        return held
+                later = sum(each * lacking[part] for part, each in gang.needs.later.items())
+                if gang.lost_room:
+                    lost += later
+                else:
+                    held += later
+                    stored += later if gang.running else 0
+        places = sum(one.gpus for one in self.held.places if queue in self.path(one.queue)) if lost else 0
+        return held + min(lost, max(places - stored, 0))
 
     def held_for_lost(self, queue: ev.QueueSet) -> float:
         """Return the most that the queue is charged for the places of lost members. No event shows them."""
