@@ -574,6 +574,15 @@ WORLDS = {
         ("raise", "semi"),
         ("idle", "elastic"),
     ),
+    "an idle gang of a higher priority that does not come back goes to keep its queue's quota": world(
+        (NodeSet("n0", 2), NodeSet("n1", 4)),
+        (QueueSet("a", 3), QueueSet("b", 3)),
+        Wish("small", "Ray", "b"),
+        Wish("bare", "Group", "b", priority="high", size=2),
+        ("idle", "bare"),
+        Wish("large", "Ray", "b", priority="low", size=3),
+        Wish("new", "Ray", "a", size=2),
+    ),
 }
 RETURNING = {
     "a foreign launcher": Wish("large", "MPI", "b", gpus=2, size=3, leaves_launcher=True),

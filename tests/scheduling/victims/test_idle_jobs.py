@@ -394,3 +394,22 @@ def test_a_proof_counts_only_at_a_time_that_the_api_server_reads(proved, counts)
     spell = idle_spell(replace(pod, status=replace(pod.status, conditions=(said,))))
 
     assert (spell is not None) == counts
+
+
+@pytest.mark.parametrize(
+    ("high", "victims"), [(HALF, ["high"]), (notebook("lab", HALF), ["low"])], ids=["bare", "owned"]
+)
+def test_an_idle_pod_of_a_higher_priority_goes_to_keep_a_quota_only_if_it_does_not_come_back(high, victims):
+    pods = {
+        "high": high | {"priority": 50, "is": "preemptible"},
+        "middle": owned("m", HALF | {"runs": "c", "priority": 20, "is": "preemptible"}, "Job", "batch/v1"),
+        "low": RUNS | {"runs": "b"},
+        "job": WAITS | {"gpus": 2},
+    }
+    nodes = {"a": {"gpus": 2}, "b": {"gpus": 4}, "c": {"gpus": 2}}
+    world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"own": 6, "other": 2}, "pods": pods}))
+    idle(world, "high")
+
+    world.run()
+
+    assert world.victims == victims

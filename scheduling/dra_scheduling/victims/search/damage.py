@@ -143,7 +143,7 @@ def narrowings(
     if field == "short":
         highest = {one.job.queue: one.job.priority for one in _highest_of_short_queues(plan)}
         above = (one for one in kinds if one.priority > highest.get(one.queue, inf) and not one.is_over_a_limit)
-        staying |= {one: OF_HIGHER_PRIORITY for one in above if one.harm is not Harm.END}
+        staying |= {one: OF_HIGHER_PRIORITY for one in above if not one.ends_work}
         yield SearchLimits(staying=staying, keeps_quotas=True)
         return
     limits = SearchLimits(staying=staying, keeps_quotas=not damage.short)
@@ -184,7 +184,7 @@ def _owed_a_place(cluster: Cluster, kinds: Iterable[VictimAttributes]) -> set[Vi
     """Return those whose replacements could reclaim, since their queue is within its fair share."""
     if not cluster.queues:
         return set()
-    back = (one for one in kinds if not (one.harm is Harm.END or one.manager or one.is_placeholder))
+    back = (one for one in kinds if not (one.ends_work or one.manager or one.is_placeholder))
     before = Aftermath(cluster.shares.current())
     return {kind for kind in back if before.is_owed_by_all(kind.queue)}
 
