@@ -306,3 +306,7 @@ def test_a_pod_of_a_stopped_plugin_leaves_a_faulty_node_only_if_it_has_all_gpus(
 
     assert found == []
     assert [one.pod for _, one in history if isinstance(one, ev.Evicted)] == evicted
+
+
+def test_no_borrower_is_moved_in_vain_because_a_full_node_announces_its_gpus_twice():
+    assert judged(plan_of(47_000_190))[1] == []

@@ -169,3 +169,18 @@ def idle_devices(cluster: Cluster, state: NodeState, ledger: Ledger | None = Non
         return None
     ledger = cluster.ledger if ledger is None else ledger
     return plugin_devices(state.free) + sum(pool.free_devices(ledger).free.bit_count() for pool in pools)
+
+
+def idle_in_unused_way(cluster: Cluster, state: NodeState) -> int:
+    """Return how many of a node's `idle_devices` are only a second announcement, by a device plugin or by DRA.
+
+    The way that pods do not use shows all devices as free. An empty node counts by the plugin's number.
+    """
+    if not (state.twice or state.migrating):
+        return 0
+    ways = cluster.two_ways
+    twins = {**state.twice, **ways.stopped_on(state, state.migrating)}
+    of_plugin = {name: state.free.get(name, 0) for name, keys in twins.items() if ways.taken(keys)}
+    unused = {key for name, keys in twins.items() if name not in of_plugin for key in keys}
+    pools = (pool for pool in cluster.pools.on_node(state.place) if pool.key in unused)
+    return plugin_devices(of_plugin) + sum(pool.free_devices(cluster.ledger).free.bit_count() for pool in pools)
