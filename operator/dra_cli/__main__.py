@@ -14,7 +14,7 @@ from dra_cli import shell_completion
 from dra_cli.arguments import ALL_COMMANDS, parser
 from dra_cli.commands.completion import COMPLETE
 from dra_cli.terminal.escaping import EscapingStream
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.problems import InputProblem, UnusableInputError
 
 COMMANDS = {command.name: command.run for command in ALL_COMMANDS}
 PLUGIN = "kubectl-dra"

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from dra_cli.arguments import ALL_COMMANDS, actions_of, command_parsers, command_position
-from dra_cli.terminal.escaping import escaped
-from dra_cli.terminal.kind_words import means
-from dra_cli.terminal.problems import UnusableInputError
+from dra_reports.text.control_characters import escaped
+from dra_reports.text.kind_words import means
+from dra_reports.text.problems import UnusableInputError
 
 FILES, NO_FILES = ":0", ":4"
 """The last line of an answer: whether the shell is to offer names of files."""

@@ -16,7 +16,6 @@ from dra_access.connection import connect
 from dra_apiserver.http_front import HttpFront
 from dra_cases.command import dra
 from dra_cli.sources.live_cluster import LiveCluster
-from dra_cli.terminal.problems import UnusableInputError
 from dra_cluster.logins import V1, LoginPlugin, tunnelling, write_kubeconfig
 from dra_cluster.operators import PRELOADED, Operators, RunningOperator
 from dra_cluster.world import World
@@ -33,6 +32,7 @@ from dra_operator.api.client import HttpApi
 from dra_operator.api.credentials import Access
 from dra_operator.watch.session import open_session
 from dra_operator.watch.watches import Watches
+from dra_reports.text.problems import UnusableInputError
 from dra_scheduling.model.pods import Pod
 
 REVIEWS = "/apis/authentication.k8s.io/v1/selfsubjectreviews"

@@ -14,7 +14,6 @@ from dra_cases.case_files import load_yaml
 from dra_cases.restarted_simulations import restart, restart_at
 from dra_cli.__main__ import main
 from dra_cli.emulation.complete import complete
-from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.manifests.load import load_text
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider
@@ -23,6 +22,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.provisioning.instance_catalogue import Catalogue
 from dra_scheduling.victims.settings import EvictionSettings
 
 FAULTS = Path(os.environ.get("DRA_FAULTS", Path(__file__).parents[3] / "shared" / "corpus" / "faults"))

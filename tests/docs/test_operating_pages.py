@@ -14,7 +14,7 @@ SCALING = "docs/operate/scaling.md"
 
 
 def test_every_message_in_the_tables_of_troubleshooting_is_in_the_code() -> None:
-    folders = ("scheduling/dra_scheduling", "binder", "operator")
+    folders = ("scheduling/dra_scheduling", "scheduling/dra_reports", "binder", "operator")
     code = "".join(path.read_text() for folder in folders for path in project_files(ROOT / folder, "*.py"))
     cells = re.findall(r"^\| (`[^|]*)\|", text_of("docs/operate/troubleshooting.md"), re.MULTILINE)
     parts = {part.strip() for span in re.findall(r"`([^`]+)`", "".join(cells)) for part in span.split("…")}

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from dra_checkout import FOLDERS, project_files
-from dra_cli.reports.explain.remedies import POD_REMEDIES, REMEDIES
 from dra_docs import MANUAL, PAGES, ROOT, anchors, code_spans, prose, text_of
 from dra_operator.settings import SETTINGS
+from dra_reports.explain.remedies import POD_REMEDIES, REMEDIES
 
 LIBRARY = ROOT / "scheduling/dra_scheduling"
 PRODUCT = ("scheduling", "binder", "operator")

@@ -9,9 +9,10 @@ from itertools import chain
 from typing import Any, NamedTuple, TextIO
 
 from dra_cli.commands.command import DONE
-from dra_cli.sources.snapshots import Kinds, ReadScope, Snapshot, snapshots
-from dra_cli.terminal.output import Block, RunningOutput, emit
-from dra_cli.terminal.problems import UnusableInputError, raise_if_any
+from dra_cli.sources.snapshots import CommandSnapshot, Kinds, ReadScope, snapshots
+from dra_cli.terminal.output import RunningOutput, emit
+from dra_reports.text.blocks import Block
+from dra_reports.text.problems import UnusableInputError, raise_if_any
 
 LONGEST_PAUSE_SECONDS = 2.0
 Item = Mapping[str, Any]
@@ -38,7 +39,7 @@ class Listing(NamedTuple):
         return [*self.blocks_of(list(self.items)), *self.notes] if self.items else self.nothing
 
 
-Lister = Callable[[Snapshot], Listing]
+Lister = Callable[[CommandSnapshot], Listing]
 
 
 def run_listing(
@@ -78,7 +79,7 @@ def run_listing(
     return DONE
 
 
-def follow(states: Iterator[Snapshot], lister: Lister, wanted: str | None, stream: TextIO) -> None:
+def follow(states: Iterator[CommandSnapshot], lister: Lister, wanted: str | None, stream: TextIO) -> None:
     """Print the listing of the first snapshot, and of each later one the items that have changed or are gone."""
     output, listing = RunningOutput(wanted, stream), lister(next(states))
     output.emit(list(listing.items.values()), listing.blocks)

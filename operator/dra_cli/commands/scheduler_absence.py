@@ -4,7 +4,7 @@ import time
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_kube.errors import ApiError
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.settings.setting import SettingsError
@@ -16,7 +16,7 @@ ABSENT = "no scheduler is running (none renews a Lease)"
 RECHECK_SECONDS = 15
 
 
-def scheduler_absence(snapshot: Snapshot) -> str:
+def scheduler_absence(snapshot: CommandSnapshot) -> str:
     """Return that no scheduler runs; nothing if one does, for files, or if the user may not find out."""
     if snapshot.live is None or snapshot.is_partial or snapshot.unchosen_shards:
         return ""
@@ -28,7 +28,7 @@ def scheduler_absence(snapshot: Snapshot) -> str:
     return answers[period]
 
 
-def _by_period(_: Snapshot) -> dict[float, str]:
+def _by_period(_: CommandSnapshot) -> dict[float, str]:
     return {}
 
 

@@ -15,7 +15,7 @@ from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_cli.emulation.fraction_admission import FractionAdmission
 from dra_cli.emulation.idle_objects import idle_and_others
 from dra_cli.emulation.job_admission import with_failure_policies
-from dra_cli.emulation.loaded_manifests import FILE_SETTINGS, LoadedManifests, ManifestSubject, subject_of
+from dra_cli.emulation.loaded_manifests import FILE_SETTINGS, LoadedManifests
 from dra_cli.emulation.manifest_reader import Kept, ManifestReader, PodBudget
 from dra_cli.emulation.observed_types import with_observed_types
 from dra_cli.emulation.pod_disruption_budgets import with_budget_statuses
@@ -27,7 +27,8 @@ from dra_cli.emulation.storage.volume_controller import with_claims_bound
 from dra_cli.emulation.workload_pods import PodMaker
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.manifests.names_and_uids import with_uid
-from dra_cli.terminal.problems import InputProblem, each_once
+from dra_reports.text.problems import InputProblem, each_once
+from dra_reports.text.subjects import ManifestSubject, subject_of
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.jobs.members.membership import Grouping

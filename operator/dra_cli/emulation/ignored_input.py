@@ -2,11 +2,9 @@
 
 import re
 import sys
-from collections.abc import Iterable
 
 from dra_cli.emulation.loaded_manifests import LoadedManifests, UnknownField
-from dra_cli.terminal.near_names import scheduler_hint
-from dra_cli.terminal.output import Block, counted
+from dra_reports.text.blocks import Block, counted
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.unknown_fields import is_preference, path_of, unknown_fields_in
 from dra_scheduling.cluster import Cluster
@@ -59,17 +57,6 @@ def left_out_blocks(manifests: LoadedManifests) -> list[Block]:
         return []
     missing = counted(len(fields), "missing field")
     return [f"Warning: the API server requires {missing} (see --validate strict): {in_short(fields, SHOWN)}"]
-
-
-def left_to_others(cluster: Cluster, pods: Iterable[Pod]) -> str:
-    """Return which of a job's pods are of which other schedulers, as a clause; nothing if all are ours."""
-    every = [scheduler_of(pod) for pod in pods]
-    if not (names := [one for one in every if one not in cluster.scheduler_names]):
-        return ""
-    verb = "is" if len(names) == 1 else "are"
-    which = f"{len(names)} of its pods" if names != every else "its pods" if names[1:] else "its pod"
-    hint = max(scheduler_hint(one, cluster.scheduler_names) for one in set(names))
-    return f"{which} {verb} left to {in_short(sorted(set(names)), SHOWN)}{hint}"
 
 
 def other_schedulers(cluster: Cluster, namespace: str | None = None) -> list[Block]:

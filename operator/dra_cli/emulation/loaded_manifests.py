@@ -8,34 +8,13 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.emulation.workload_pods import Workload
-from dra_cli.terminal.problems import InputProblem, each_once
+from dra_reports.text.problems import InputProblem, each_once
+from dra_reports.text.subjects import ManifestSubject
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.queues import Queue
-from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.kinds import KIND_NAMES
-from dra_scheduling.model.workloads import (
-    BatchJob,
-    DaemonSet,
-    Deployment,
-    ReplicaSet,
-    ReplicationController,
-    StatefulSet,
-)
-from dra_scheduling.wire import KubernetesObject, key_of
+from dra_scheduling.wire import KubernetesObject
 
-CONTROLLERS = (BatchJob, DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet)
-"""The kinds that the scheduler reads and that also create pods."""
 FILE_SETTINGS = simulated_settings()
-
-
-class ManifestSubject(NamedTuple):
-    """An object of the input by kind and name."""
-
-    kind: str
-    key: ObjectKey
-
-    def __str__(self) -> str:
-        return f"{self.kind} {self.key}"
 
 
 class UnknownField(NamedTuple):
@@ -92,11 +71,6 @@ class LoadedManifests(msgspec.Struct, frozen=True, kw_only=True):
                 identity = {name: getattr(edited.metadata, name) for name in ("uid", "creation_timestamp")}
                 found.setdefault(former.name, (replace(former, metadata=replace(former.metadata, **identity)), edited))
         return list(found.values())
-
-
-def subject_of(value: KubernetesObject) -> ManifestSubject:
-    """Return kind and name of an object."""
-    return ManifestSubject(KIND_NAMES[type(value)], key_of(value))
 
 
 def strictly(manifests: LoadedManifests) -> LoadedManifests:

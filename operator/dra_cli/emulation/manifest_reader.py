@@ -9,7 +9,7 @@ from functools import cached_property
 from dra_cli.emulation.absent_owners import absent_owners
 from dra_cli.emulation.admission import HOSTNAME, Policies, registered_node
 from dra_cli.emulation.gang_labels import is_custom_workload
-from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, UnknownField, subject_of
+from dra_cli.emulation.loaded_manifests import UnknownField
 from dra_cli.emulation.operators.child_manifests import Copies, UnknownPodsError, next_job
 from dra_cli.emulation.operators.registry import EmulatedOperators, with_pod_group
 from dra_cli.emulation.storage.volume_claim_templates import VolumeTemplates, ephemeral_templates
@@ -24,7 +24,8 @@ from dra_cli.manifests.load import STORED_FILE, Manifest
 from dra_cli.manifests.misspelt_kinds import misspelling
 from dra_cli.manifests.names_and_uids import Names, mapping_of, metadata_of
 from dra_cli.manifests.unknown_fields import built_in_kinds, schema_faults
-from dra_cli.terminal.problems import InputProblem
+from dra_reports.text.problems import InputProblem
+from dra_reports.text.subjects import CONTROLLERS, ManifestSubject, subject_of
 from dra_scheduling import wire
 from dra_scheduling.jobs.opt_in import OptIn
 from dra_scheduling.jobs.opt_in_terms import DEFAULT_OPT_IN, OptInTerms

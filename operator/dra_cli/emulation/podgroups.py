@@ -6,11 +6,11 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.admission import created
 from dra_cli.emulation.gang_labels import add_workload
-from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, subject_of
 from dra_cli.emulation.manifest_reader import ManifestReader
 from dra_cli.emulation.workload_pods import PodMaker
 from dra_cli.manifests.names_and_uids import uid_of
-from dra_cli.terminal.problems import InputProblem
+from dra_reports.text.problems import InputProblem
+from dra_reports.text.subjects import CONTROLLERS, ManifestSubject, subject_of
 from dra_scheduling.grouping.pod_grouper import PodGrouper, Ungroupable, is_empty_relay, updated
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, PodGroup

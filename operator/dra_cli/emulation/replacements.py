@@ -10,10 +10,11 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_cli.emulation.loaded_manifests import ManifestSubject, ReplacedObject
+from dra_cli.emulation.loaded_manifests import ReplacedObject
 from dra_cli.manifests.load import STORED_FILE, Manifest, RawManifests
 from dra_cli.manifests.names_and_uids import Names, mapping_of, metadata_of
-from dra_cli.terminal.problems import InputProblem
+from dra_reports.text.problems import InputProblem
+from dra_reports.text.subjects import ManifestSubject
 from dra_scheduling import wire
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey

@@ -8,7 +8,7 @@ from pathlib import Path
 from dra_cli.manifests.documents import documents
 from dra_cli.manifests.file_text import text_of
 from dra_cli.manifests.syntax_errors import BrokenTextError
-from dra_cli.terminal.problems import InputProblem
+from dra_reports.text.problems import InputProblem
 
 KUSTOMIZE = "kustomize.config.k8s.io/"
 KUSTOMIZATIONS = ("kustomization.yaml", "kustomization.yml", "Kustomization")

@@ -11,7 +11,7 @@ from dra_cli.manifests.documents import BrokenTextError, documents
 from dra_cli.manifests.file_text import STANDARD_INPUT as STANDARD_INPUT  # noqa: PLC0414  exported
 from dra_cli.manifests.file_text import text_of
 from dra_cli.manifests.helm_and_kustomize import is_kustomization, not_applied, unrendered_folder
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.server_versions import ServerVersion, version_named
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.metadata.format_versions import format_problems

@@ -8,8 +8,8 @@ from collections.abc import Iterable, Mapping
 import msgspec
 
 from dra_cli.manifests.load import Manifest
-from dra_cli.terminal.kind_words import means
-from dra_cli.terminal.near_names import missing, near_keys
+from dra_reports.text.kind_words import means
+from dra_reports.text.near_names import missing, near_keys
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey

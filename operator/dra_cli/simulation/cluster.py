@@ -14,12 +14,12 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.loaded_manifests import FILE_SETTINGS
 from dra_cli.emulation.simulated_settings import FOR_FILES
-from dra_cli.reports.eviction_rows import VictimChoice, choice_of
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.evictions import SimulatedEvictions
 from dra_cli.simulation.provider import Arrival, Provider
 from dra_cli.simulation.rolling_updates import RollingUpdate
 from dra_cli.simulation.submitters import LaterSubmitters
+from dra_reports.listings.eviction_rows import VictimChoice, choice_of
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import allocate_job, by_steps, other_members

@@ -8,8 +8,8 @@ from typing import Protocol
 from msgspec.structs import replace
 
 from dra_cli.emulation.pod_disruption_budgets import with_healthy
-from dra_cli.reports.eviction_rows import PodEviction
 from dra_cli.simulation.api_server import SimulatedApi
+from dra_reports.listings.eviction_rows import PodEviction
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster.collisions import is_staying

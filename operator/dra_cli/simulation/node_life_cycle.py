@@ -5,7 +5,6 @@ from math import inf
 
 from msgspec.structs import replace
 
-from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider
 from dra_scheduling.basics.times import time_of
@@ -36,6 +35,7 @@ from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, Evict
 from dra_scheduling.nodeclaims.termination import termination_step
 from dra_scheduling.nodeclaims.unfit_mark import UnfitMark
 from dra_scheduling.provisioning import is_in_flight
+from dra_scheduling.provisioning.instance_catalogue import Catalogue
 from dra_scheduling.wire import KubernetesObject
 
 DRAIN = "NodeRemoval"

@@ -6,7 +6,6 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.admission import HOSTNAME
 from dra_cli.emulation.claims_from_templates import ClaimMaker
-from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.emulation.workload_pods import DAEMON_TOLERATIONS, pinned
 from dra_cli.manifests.names_and_uids import uid_of, with_uid
 from dra_scheduling.basics.resources import in_base_units
@@ -27,6 +26,7 @@ from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.nodeclaims import NodeSlices, gate_reason
 from dra_scheduling.nodeclaims.cheapest_offering import chosen
 from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, READY, REGISTERED
+from dra_scheduling.provisioning.instance_catalogue import Catalogue
 from dra_scheduling.provisioning.launched_node import launched_node
 from dra_scheduling.provisioning.placeholder_daemons import placeholder_daemons
 

@@ -9,17 +9,16 @@ from math import inf
 from msgspec.structs import replace
 
 from dra_cli.emulation.complete import complete
-from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.emulation.loaded_manifests import LoadedManifests, strictly
 from dra_cli.emulation.simulated_settings import FOR_FILES, simulated_settings
 from dra_cli.emulation.storage.immediate_provisioner import with_immediate_volumes
 from dra_cli.manifests.load import RawManifests
-from dra_cli.reports.simulation_result import Left, Simulation
 from dra_cli.simulation.cluster import HORIZON_SECONDS, SimulatedCluster, Watcher
 from dra_cli.simulation.provider import Provider
 from dra_cli.simulation.rolling_updates import rolling_updates
 from dra_cli.sources.published_settings import with_dumped_settings
 from dra_cli.sources.scheduler_flags import given_settings
+from dra_reports.listings.simulation_result import Left, Simulation
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.mappings import grouped_by, largest_of
 from dra_scheduling.basics.times import seconds_of
@@ -33,6 +32,7 @@ from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.provisioning.instance_catalogue import Catalogue
 from dra_scheduling.settings.table import SchedulingOptions
 from dra_scheduling.state.assignments import Assignment, Nominated
 from dra_scheduling.wire import KubernetesObject

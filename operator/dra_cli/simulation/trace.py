@@ -9,7 +9,7 @@ from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from typing import TextIO
 
-from dra_cli.reports.explain.explain_pod import class_of
+from dra_reports.explain.explain_pod import class_of
 from dra_scheduling.allocation.outcomes import Exhausted, Impossible
 from dra_scheduling.basics.refusals import Refusal, as_reason
 from dra_scheduling.cluster import Cluster

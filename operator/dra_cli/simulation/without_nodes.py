@@ -4,10 +4,9 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
-from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.reports.instance_type_tables import claims_table, price_text
-from dra_cli.terminal.output import Block, Table
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.listings.instance_type_tables import claims_table, price_text
+from dra_reports.text.blocks import Block, Table
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.refusals import Refusal, one_line
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption import Move, WhatIf, WhatIfOptions, simulate_without
@@ -15,6 +14,7 @@ from dra_scheduling.disruption.simulate_scheduling import Stuck
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
+from dra_scheduling.provisioning.instance_catalogue import Catalogue
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.volumes.pod_volumes import with_claim_names
 from dra_scheduling.wire import write

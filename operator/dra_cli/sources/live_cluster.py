@@ -17,8 +17,8 @@ from urllib3 import Retry
 from dra_access.blocking import RouteAdapter
 from dra_access.connection import Credentials, connect
 from dra_access.errors import NoAccessError
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import PAGE
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.server_versions import ServerVersion, version_in
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.crds.bindrequests import BindRequest

@@ -16,7 +16,7 @@ from dra_cli.sources.live_cluster import (
     identity_of,
     may_be_missing,
 )
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import ApiKind

@@ -2,43 +2,37 @@
 
 import argparse
 import sys
-from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from datetime import UTC, datetime
 from enum import Enum, auto
-from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, override
 
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.load import SUFFIXES, RawManifests, load
 from dra_cli.sources.opt_in_policy import setting_for, terms_in_force
 from dra_cli.sources.published_settings import published_in, published_in_views, with_published
 from dra_cli.sources.scheduler_flags import given_settings, queues_in, stored_in
-from dra_cli.sources.shard_filter import ShardFilter, mention_empty_shard, mention_shards, shards_among
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.sources.shard_notes import mention_empty_shard, mention_shards
 from dra_kube.errors import ApiError
+from dra_reports.snapshots.shard_filter import ShardFilter
+from dra_reports.snapshots.snapshot import Snapshot
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.server_versions import ServerVersion
-from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.device_usage import DailyUsage, DeviceUsage
 from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.crds.queues import Queue
-from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
-from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
-from dra_scheduling.queues.queue_access import ALL_QUEUES
-from dra_scheduling.wire import KubernetesObject, key_of
+from dra_scheduling.wire import KubernetesObject
 
 if TYPE_CHECKING:
     from dra_cli.emulation.workload_pods import Workload
     from dra_cli.sources.live_cluster import Change, LiveCluster
 
-ChangeWatcher = Callable[[type[KubernetesObject], ObjectKey, KubernetesObject | None, KubernetesObject | None], None]
 Kinds = Sequence[type[KubernetesObject]]
 MOST_LINES = 3
 DUMPED_KINDS = tuple(kind for kind in KIND_OF if kind is not QueueView)
@@ -55,50 +49,25 @@ class ReadScope(Enum):
     """Read whatever the user may, and fail unless that includes the command's own kinds in one namespace."""
 
 
-class Snapshot:
-    """Objects at one time (`now`, RFC 3339), with what cannot be used of their files.
-
-    `source` is what messages call their origin, `namespace` is where a name without one is looked for. `workloads`
-    are those of files, of whatever kind. `unseen` are the kinds that the user may not list; where `is_partial`, too
-    much is missing to repeat the scheduler's decisions.
-    """
+class CommandSnapshot(Snapshot):
+    """The snapshot of a command, by its `arguments`, with what cannot be used of its files."""
 
     def __init__(self, arguments: argparse.Namespace, source: str, namespace: str = "default") -> None:
+        super().__init__(simulated_settings(), arguments.now or time_now(), source, namespace)
         self._given = arguments
         self._published: dict[str, str] | None = None
-        self.source = source
-        self.namespace = namespace
-        self._now: str = arguments.now or time_now()
-        self.is_time_assumed = False
-        """Whether `now` was only inferred from the objects, as for files that are no dump."""
+        self.is_time_given = bool(arguments.now)
         self.problems: tuple[InputProblem, ...] = ()
         self.workloads: Sequence[Workload] = ()
-        self.unseen: frozenset[type[KubernetesObject]] = frozenset()
-        self.is_partial = False
-        self._objects: dict[tuple[type[KubernetesObject], ObjectKey], KubernetesObject] = {}
-        self._by_kind: defaultdict[type, dict[ObjectKey, Any]] = defaultdict(dict)
-        self._kept: dict[object, object] = {}
-        self._kept_by: dict[ChangeWatcher, object] = {}
-        self._outdated_by: defaultdict[type, set[object]] = defaultdict(set)
-        self.watchers: list[ChangeWatcher] = []
-        """Called after each change with kind, key, and the object before and after it. They only take notes."""
-        self.shard: ShardFilter | None = None
-        """With `--shard`, the objects are those that its scheduler sees."""
         self.reads_nodes = True
         self.live: LiveCluster | None = None
         self.server_version: ServerVersion | None = None
         self._set_arguments(arguments)
 
     @property
-    def now(self) -> str:
-        """The time that reports are for."""
-        return self._now
-
-    @now.setter
-    def now(self, now: str) -> None:
-        self._now = now
-        if "cluster" in vars(self):
-            self.cluster.set_time(seconds_of(now))
+    @override
+    def named_workloads(self) -> Sequence[Workload]:
+        return self.workloads
 
     def set_server_version(self, version: ServerVersion | None) -> None:
         """Take the default gates of this version into arguments and settings. Call it before `cluster` is read."""
@@ -106,41 +75,32 @@ class Snapshot:
         self._set_arguments(self.arguments)
 
     def follow_settings(self, coming: Sequence[object]) -> None:
-        """Use the settings that the scheduler publishes in these objects, before they are taken in.
-
-        After a change, `cluster` is built again, and so is all that was `kept` unless its class `is_history`.
-        """
+        """Use the settings that the scheduler publishes in these objects, before they are taken in."""
         texts = (self._published or {}) | (published_in_views if DeviceUsage in self.unseen else published_in)(coming)
         if texts == self._published:
             return
         self._published, before = texts, self.settings
         self._set_arguments(with_published(self._given, texts, (*self.by_key(Queue).values(), *coming)))
-        if self.settings != before and vars(self).pop("cluster", None) is not None:
-            outdated = {build for build in self._kept if not getattr(build, "is_history", False)}
-            self.watchers[:] = [one for one in self.watchers if self._kept_by.get(one) not in outdated]
-            self._kept = {build: one for build, one in self._kept.items() if build not in outdated}
-            self._kept_by = {one: build for one, build in self._kept_by.items() if build not in outdated}
+        if self.settings != before:
+            self.rebuild()
 
     def _set_arguments(self, arguments: argparse.Namespace) -> None:
         self.settings = simulated_settings(**given_settings(arguments))
         if (features := self.settings.features.on_server(self.server_version)) != self.settings.features:
             arguments = argparse.Namespace(**{**vars(arguments), "features": features})
             self.settings = simulated_settings(**given_settings(arguments))
-        self.arguments, self.scheduler_names = arguments, self.settings.scheduler_names
-        self.shard_label: str = vars(arguments).get("shard_label", SHARD_LABEL)
+        self.arguments = arguments
+        self.shard_label = vars(arguments).get("shard_label", SHARD_LABEL)
         if (shard := vars(arguments).get("shard")) and not self._objects:
             self.shard = ShardFilter(Shard(shard, self.shard_label), self.scheduler_names)
 
-    @property
-    def unchosen_shards(self) -> list[str]:
-        """The shards that the nodes are labelled with, unless one was chosen."""
-        return [] if self.shard is not None else shards_among(self.by_key(Node).values(), self.shard_label)
-
-    def of_shard(self, name: str) -> Snapshot:
+    def of_shard(self, name: str) -> CommandSnapshot:
         """Return the same objects as a shard sees them."""
-        views: dict[str, Snapshot] = self.kept(_no_views, object)
+        views: dict[str, CommandSnapshot] = self.kept(_no_views, object)
         if name not in views:
-            view = Snapshot(argparse.Namespace(**{**vars(self._given), "shard": name}), self.source, self.namespace)
+            view = CommandSnapshot(
+                argparse.Namespace(**{**vars(self._given), "shard": name}), self.source, self.namespace
+            )
             view.server_version = self.server_version
             view.follow_settings(self.objects)
             view.workloads, view.unseen, view.is_partial = self.workloads, self.unseen, self.is_partial
@@ -159,87 +119,14 @@ class Snapshot:
         elif "shard" in self.arguments:
             mention_shards(self.unchosen_shards, self.shard_label, "add --shard NAME")
 
-    @property
-    def objects(self) -> list[KubernetesObject]:
-        """All objects."""
-        return list(self._objects.values())
 
-    @cached_property
-    def cluster(self) -> Cluster:
-        """The objects as scheduling sees them, by the settings among the arguments. Changes are applied to it."""
-        cluster = self.settings.new_cluster()
-        cluster.set_time(seconds_of(self.now))
-        if self.is_partial or Namespace in self.unseen:
-            # Who may use a queue follows from all namespaces. The scheduler's verdict is on the pod.
-            cluster.queue_gate.share({ALL_QUEUES})
-        if self.shard is not None:
-            cluster.queues.elsewhere = self.shard.scope.queue_elsewhere
-        for value in self._objects.values():
-            cluster.apply(value)
-        return cluster
-
-    def of[K: KubernetesObject](self, kind: type[K]) -> list[K]:
-        """Return the objects of one kind, by namespace and name."""
-        found = (some.values() for own, some in self._by_kind.items() if issubclass(own, kind))
-        return sorted((value for some in found for value in some), key=key_of)
-
-    def by_key[K: KubernetesObject](self, kind: type[K]) -> Mapping[ObjectKey, K]:
-        """Return the objects of one kind, in no order and at no cost; the mapping follows the changes."""
-        return self._by_kind[kind]
-
-    def kept[T](self, build: Callable[[Snapshot], T], *kinds: type) -> T:
-        """Return what `build` makes of this snapshot, built again only after an object of these kinds has changed.
-
-        `object` stands for every kind. Without kinds it is built once, and may follow by `watchers`.
-        """
-        if build not in self._kept:
-            known = len(self.watchers)
-            self._kept[build] = build(self)
-            self._kept_by = dict.fromkeys(self.watchers[known:], build) | self._kept_by
-            for kind in kinds:
-                self._outdated_by[kind].add(build)
-        return cast("T", self._kept[build])
-
-    def add(self, objects: Iterable[KubernetesObject]) -> None:
-        """Take in these objects."""
-        for value in objects:
-            self.change(type(value), key_of(value), value)
-
-    def change(self, kind: type[KubernetesObject], key: ObjectKey, value: KubernetesObject | None) -> None:
-        """Take in the new state of an object, None if it is gone."""
-        if self.shard is None:
-            self.change_as_seen(kind, key, value)
-            return
-        for change in self.shard.changes(kind, key, value, self.by_key(Pod)):
-            self.change_as_seen(*change)
-
-    def change_as_seen(self, kind: type[KubernetesObject], key: ObjectKey, value: KubernetesObject | None) -> None:
-        """Take in a change that has passed the filter of the shard."""
-        cluster: Cluster | None = vars(self).get("cluster")
-        before = self._objects.get((kind, key))
-        if value is not None:
-            self._objects[kind, key] = self._by_kind[kind][key] = value
-            if cluster is not None:
-                cluster.apply(value)
-        elif before is None:
-            return
-        else:
-            del self._objects[kind, key], self._by_kind[kind][key]
-            if cluster is not None:
-                cluster.remove(kind, key)
-        for build in (*self._outdated_by.pop(kind, ()), *self._outdated_by.pop(object, ())):
-            self._kept.pop(build, None)
-        for watcher in self.watchers:
-            watcher(kind, key, before, value)
-
-
-def _no_views(_: Snapshot) -> dict[str, Snapshot]:
+def _no_views(_: CommandSnapshot) -> dict[str, CommandSnapshot]:
     return {}
 
 
 def snapshots(
     arguments: argparse.Namespace, kinds: Kinds = (), optional: Kinds = (), scope: ReadScope = ReadScope.ALL
-) -> Iterator[Snapshot]:
+) -> Iterator[CommandSnapshot]:
     """Yield the objects of the files or else of the cluster, and of a cluster again after each change.
 
     Of a cluster only `kinds` are read (by default all), and the `optional` ones if the user may.
@@ -253,8 +140,8 @@ def snapshots(
     from dra_cli.sources.live_cluster import LiveCluster  # noqa: PLC0415  commands on files need not load an HTTP client
 
     live = LiveCluster(arguments.context, arguments.kubeconfig, arguments.namespace)
-    snapshot = Snapshot(_with_opt_in(arguments, live), "cluster", live.namespace)
-    snapshot.live = live
+    snapshot = CommandSnapshot(_with_opt_in(arguments, live), "cluster", live.namespace)
+    snapshot.live, snapshot.is_live = live, True
     snapshot.set_server_version(live.server_version())
     read = () if scope is ReadScope.PERMITTED else (*kinds, *optional)
     read = (*read, DeviceUsage) if read else ()
@@ -347,11 +234,11 @@ def mention_gaps(live: LiveCluster) -> None:
         noted.clear()
 
 
-def _of_files(arguments: argparse.Namespace) -> Snapshot:
+def _of_files(arguments: argparse.Namespace) -> CommandSnapshot:
     from dra_cli.emulation.complete import complete  # noqa: PLC0415  a cluster has its own admission and controllers
     from dra_cli.emulation.ignored_input import mention_ignored  # noqa: PLC0415
 
-    snapshot, loaded = Snapshot(arguments, "input"), load(arguments.paths)
+    snapshot, loaded = CommandSnapshot(arguments, "input"), load(arguments.paths)
     snapshot.set_server_version(loaded.server_version)
     snapshot.follow_settings([*stored_in(loaded, DeviceUsage), *queues_in(loaded)])
     manifests = complete(loaded, now=arguments.now, settings=snapshot.settings)

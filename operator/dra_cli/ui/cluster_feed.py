@@ -5,10 +5,10 @@ import threading
 
 from dra_cli.sources.live_cluster import PAUSE_SECONDS, Change
 from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
-from dra_cli.terminal.problems import UnusableInputError
 from dra_cli.ui.site_thread import SiteThread
 from dra_cli.ui.source_notices import cluster_notices
 from dra_cli.ui.web_site import PageNotice
+from dra_reports.text.problems import UnusableInputError
 from dra_scheduling.model.kinds import KIND_OF
 
 STOPPED = PageNotice(

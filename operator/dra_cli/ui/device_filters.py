@@ -4,12 +4,19 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from dra_cli.reports.device_census import CORDONED, DeviceCounts, DeviceEntry, DeviceHolder, added_counts, whole_cards
-from dra_cli.reports.device_racks import natural_order
-from dra_cli.reports.device_report import DeviceModel, DevicesOfNode, DeviceUser, PartitionProfile, device_report
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.map_cells import STRANDED, CellPart
 from dra_cli.ui.page_contract import ROWS, Paged, PageRequest, SortKeys
+from dra_reports.listings.device_census import (
+    CORDONED,
+    DeviceCounts,
+    DeviceEntry,
+    DeviceHolder,
+    added_counts,
+    whole_cards,
+)
+from dra_reports.listings.device_racks import natural_order
+from dra_reports.listings.device_report import DeviceModel, DevicesOfNode, DeviceUser, PartitionProfile, device_report
 from dra_scheduling.fit.scoring.device_waste import UsualNeed
 
 STATES = ("used", "free", "held", STRANDED, "tainted", CORDONED, "faulty")
@@ -18,7 +25,7 @@ STATES = ("used", "free", "held", STRANDED, "tainted", CORDONED, "faulty")
 class DeviceFilter:
     """The filters by namespace, queue (with those below it), model and state."""
 
-    def __init__(self, snapshot: Snapshot, request: PageRequest) -> None:
+    def __init__(self, snapshot: CommandSnapshot, request: PageRequest) -> None:
         self._namespace, self._queue, self._model = request.namespace, request.queue, request.model
         self._state = request.query.get("state", "")
         self._faulty = snapshot.cluster.faults.nodes
@@ -108,7 +115,7 @@ class ModelFigures(NamedTuple):
     paged: Paged[ModelRow]
 
 
-def model_figures(snapshot: Snapshot, request: PageRequest) -> ModelFigures:
+def model_figures(snapshot: CommandSnapshot, request: PageRequest) -> ModelFigures:
     """Return the physical devices, with their partitions, of the models that the request selects."""
     report, wanted, selected = device_report(snapshot), DeviceFilter(snapshot, request), Counter[DeviceModel]()
     for node in report.nodes.values() if wanted.is_by_holder else ():

@@ -5,19 +5,19 @@ from functools import partial
 from itertools import groupby
 from typing import NamedTuple
 
-from dra_cli.reports.claim_report import claim_report
-from dra_cli.reports.device_census import CORDONED, DeviceCounts, DeviceHolder, added_counts, closed_state
-from dra_cli.reports.device_racks import NodeRack, natural_order, node_racks
-from dra_cli.reports.device_report import NETWORK, DevicesOfNode, device_report, node_devices
-from dra_cli.reports.fault_rows import REPAIR, node_faults
-from dra_cli.reports.job_list.overruns import idleness
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.device_filters import STATES, DeviceFilter, model_figures
 from dra_cli.ui.map_cells import CellGrid, CellPart, cell_grid, most_parts
 from dra_cli.ui.page_contract import Paged, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_marks import QueueMarks, queue_marks_of
+from dra_reports.listings.claim_report import claim_report
+from dra_reports.listings.device_census import CORDONED, DeviceCounts, DeviceHolder, added_counts, closed_state
+from dra_reports.listings.device_racks import NodeRack, natural_order, node_racks
+from dra_reports.listings.device_report import NETWORK, DevicesOfNode, device_report, node_devices
+from dra_reports.listings.fault_rows import REPAIR, node_faults
+from dra_reports.listings.job_list.overruns import idleness
+from dra_reports.status.fault_messages import faulty_nodes_text
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.cycle.status.fault_messages import faulty_nodes_text
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
@@ -55,7 +55,7 @@ class RackPanel(NamedTuple):
 Placed = tuple[NodeRack, DevicesOfNode]
 
 
-def devices_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def devices_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the map."""
     wanted, rack_name = DeviceFilter(snapshot, request), request.query.get("rack", "")
     placed = [
@@ -101,7 +101,7 @@ def _passes(wanted: DeviceFilter, request: PageRequest, racks: Mapping[str, Node
 
 
 def map_values(
-    snapshot: Snapshot, nodes: Sequence[DevicesOfNode], passes: Callable[[CellPart], bool]
+    snapshot: CommandSnapshot, nodes: Sequence[DevicesOfNode], passes: Callable[[CellPart], bool]
 ) -> dict[str, object]:
     """Return what the macros that draw cells need. A cluster without Queues is coloured by namespace."""
     field = "queue" if snapshot.cluster.queues.objects else "namespace"
@@ -114,7 +114,7 @@ def map_values(
     return {"colours": {"by": field, "mark": marks, "names": names, "passes": passes, "idle_since": idle}}
 
 
-def idle_devices(snapshot: Snapshot, model: str) -> float:
+def idle_devices(snapshot: CommandSnapshot, model: str) -> float:
     """Return how many devices the idle jobs have, of one model or of all."""
     cluster, nodes = snapshot.cluster, device_report(snapshot).nodes
     names = {pod.spec.node_name for pod in filter(None, map(cluster.pod, cluster.idle_jobs.pods))}
@@ -122,7 +122,7 @@ def idle_devices(snapshot: Snapshot, model: str) -> float:
     return sum(holder.amount for one in entries for holder in one.holders if _idle_since(snapshot, holder))
 
 
-def _idle_since(snapshot: Snapshot, holder: DeviceHolder) -> str:
+def _idle_since(snapshot: CommandSnapshot, holder: DeviceHolder) -> str:
     """Return since when the jobs of all the holder's pods are idle; empty if one is not."""
     cluster = snapshot.cluster
     pods = (cluster.pod(ObjectKey(holder.namespace, name)) for name in holder.pods)
@@ -130,26 +130,26 @@ def _idle_since(snapshot: Snapshot, holder: DeviceHolder) -> str:
     return time_of(max(one.since for one in found if one)) if found and all(found) else ""
 
 
-def why_closed(snapshot: Snapshot, name: str) -> str:
+def why_closed(snapshot: CommandSnapshot, name: str) -> str:
     """Return why the node of this name takes no new pods; empty if it does, or is not known."""
     state = snapshot.cluster.nodes.get(name)
     return "" if state is None else closed_state(state.node, snapshot.cluster.faults.nodes)
 
 
-def faults_note(snapshot: Snapshot, names: Iterable[str]) -> str:
+def faults_note(snapshot: CommandSnapshot, names: Iterable[str]) -> str:
     """Return which of these nodes are faulty, and the remedy; empty if none is."""
     if not (faulty := sorted(snapshot.cluster.faults.nodes.keys() & names)):
         return ""
     return f"The {faulty_nodes_text(snapshot.cluster, faulty)}. {REPAIR}"
 
 
-def maintenance_of(snapshot: Snapshot, name: str) -> MaintenanceWindow | None:
+def maintenance_of(snapshot: CommandSnapshot, name: str) -> MaintenanceWindow | None:
     """Return the maintenance of the node of this name, unless it is over."""
     window = snapshot.cluster.maintenance.by_node.get(name)
     return window if window and seconds_of(snapshot.now) < window.end else None
 
 
-def node_notes(snapshot: Snapshot, name: str) -> Iterator[tuple[str, str]]:
+def node_notes(snapshot: CommandSnapshot, name: str) -> Iterator[tuple[str, str]]:
     """Yield what keeps pods from the node's free devices, each with its tone."""
     cluster = snapshot.cluster
     if name not in cluster.nodes:
@@ -163,7 +163,7 @@ def node_notes(snapshot: Snapshot, name: str) -> Iterator[tuple[str, str]]:
         yield "reserved", "warn"
 
 
-def _placed(snapshot: Snapshot) -> Iterator[Placed]:
+def _placed(snapshot: CommandSnapshot) -> Iterator[Placed]:
     nodes, racks = device_report(snapshot).nodes, node_racks(snapshot)
     yield from ((rack if rack.name else NO_RACK, nodes[name]) for name, rack in racks.items() if name in nodes)
     yield from ((NO_RACK, nodes[name]) for name in sorted(nodes.keys() - racks.keys() - {NETWORK}, key=natural_order))
@@ -184,7 +184,7 @@ def _paged(placed: Sequence[Placed], request: PageRequest) -> Paged[Placed]:
     return Paged(placed[start:end], page, len(starts), len(placed), start + 1, "page")
 
 
-def _tile(snapshot: Snapshot, rack: NodeRack, node: DevicesOfNode) -> NodeTile:
+def _tile(snapshot: CommandSnapshot, rack: NodeRack, node: DevicesOfNode) -> NodeTile:
     is_pool = rack is NETWORK_RACK
     closed = why_closed(snapshot, node.entries[0].node)
     grid = cell_grid(node.entries, CELLS_A_NODE, is_partial=snapshot.is_partial, closed=closed)

@@ -3,16 +3,16 @@
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from dra_cli.reports.claim_report import claim_report
-from dra_cli.reports.device_census import DeviceEntry, DeviceHolder, claim_queue
-from dra_cli.reports.device_racks import NodeRack, node_racks
-from dra_cli.reports.device_report import claims_in, device_report, entries_in, is_reserved_by, node_devices
-from dra_cli.reports.explain.hold_rows import what_is_held, why_it_is_held
-from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.device_map import faults_note, maintenance_of, map_values, node_notes, why_closed
 from dra_cli.ui.map_cells import cell_grid, shown_state
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
+from dra_reports.explain.hold_rows import what_is_held, why_it_is_held
+from dra_reports.listings.claim_report import claim_report
+from dra_reports.listings.device_census import DeviceEntry, DeviceHolder, claim_queue
+from dra_reports.listings.device_racks import NodeRack, node_racks
+from dra_reports.listings.device_report import claims_in, device_report, entries_in, is_reserved_by, node_devices
+from dra_reports.listings.nodeclaim_progress import age_text
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.devices.ledger import held_by
@@ -69,7 +69,7 @@ DEVICE_KEYS: SortKeys[tuple[DeviceEntry, str]] = {
 }
 
 
-def node_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def node_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return a node with its devices, holds and pods. Raises `PageError`."""
     name, cluster = request.path["name"], snapshot.cluster
     state, devices = cluster.nodes.get(name), device_report(snapshot).nodes.get(name) if name else None
@@ -91,7 +91,7 @@ def node_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     return Rendering("node.html", values | _devices(snapshot, request, devices.entries if devices else ()))
 
 
-def pool_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def pool_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return a pool with its devices. Raises `PageError`."""
     key = PoolKey(request.path["driver"], request.path["pool"])
     if snapshot.cluster.pools.find(key) is None:
@@ -100,7 +100,7 @@ def pool_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     return Rendering("pool.html", values | _devices(snapshot, request, entries_in(snapshot, key)))
 
 
-def device_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def device_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return a device with its holders, holds, faults and attributes. Raises `PageError`."""
     id_, cluster = DeviceID(request.path["driver"], request.path["pool"], request.path["name"]), snapshot.cluster
     pool = entries_in(snapshot, id_.pool_key)
@@ -128,7 +128,7 @@ def device_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     return Rendering("device.html", values | _devices(snapshot, request, card))
 
 
-def claim_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def claim_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return a claim with its requests, devices and consumers. Raises `PageError`."""
     key, cluster = ObjectKey(request.path["namespace"], request.path["name"]), snapshot.cluster
     claim = cluster.claims.get(key)
@@ -150,7 +150,7 @@ def claim_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     return Rendering("claim.html", values | _devices(snapshot, request, entries))
 
 
-def _devices(snapshot: Snapshot, request: PageRequest, entries: Sequence[DeviceEntry]) -> dict[str, object]:
+def _devices(snapshot: CommandSnapshot, request: PageRequest, entries: Sequence[DeviceEntry]) -> dict[str, object]:
     """Return the values for a grid and a table of devices."""
     is_partial, summed, needs = snapshot.is_partial, node_devices("", entries), device_report(snapshot).needs
     nodes = {one.node for one in entries}
@@ -163,7 +163,7 @@ def _devices(snapshot: Snapshot, request: PageRequest, entries: Sequence[DeviceE
     }
 
 
-def _pod_line(snapshot: Snapshot, key: ObjectKey) -> PodLine:
+def _pod_line(snapshot: CommandSnapshot, key: ObjectKey) -> PodLine:
     if (pod := snapshot.cluster.pod(key)) is None:
         return PodLine(key, None, "gone")
     phase = "Starting" if pod.spec.node_name and pod.status.phase == "Pending" else pod.status.phase
@@ -175,7 +175,7 @@ def _names(hold: Hold, device: DeviceID) -> bool:
     return any(device in held_by("", one).everything for one in hold.allocations.values())
 
 
-def _hold_lines(snapshot: Snapshot, holds: Iterable[Hold]) -> Iterator[HoldLine]:
+def _hold_lines(snapshot: CommandSnapshot, holds: Iterable[Hold]) -> Iterator[HoldLine]:
     jobs = snapshot.cluster.jobs
     for hold in holds:
         if what := what_is_held(hold):
@@ -186,7 +186,7 @@ def _hold_lines(snapshot: Snapshot, holds: Iterable[Hold]) -> Iterator[HoldLine]
             yield HoldLine(hold.key.name, what, why, until, who if is_job else None, job_name=name)
 
 
-def _binds(snapshot: Snapshot, entry: DeviceEntry) -> Iterator[HoldLine]:
+def _binds(snapshot: CommandSnapshot, entry: DeviceEntry) -> Iterator[HoldLine]:
     """Yield the pods that are being bound with the device, or to which it is promised."""
     placements = snapshot.cluster.placements
     requests = snapshot.by_key(BindRequest).values()

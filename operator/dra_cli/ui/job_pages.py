@@ -5,22 +5,22 @@ from collections.abc import Sequence
 from operator import itemgetter
 from typing import NamedTuple
 
-from dra_cli.reports.eviction_history import Eviction, EvictionHistory, recent_evictions
-from dra_cli.reports.explain.held_devices import HeldDevice, held_by
-from dra_cli.reports.explain.hold_rows import HoldRow
-from dra_cli.reports.explain.job_reports import JobReport, MemberState, job_report, member_state, pod_report
-from dra_cli.reports.explain.job_rows import replica_safety
-from dra_cli.reports.explain.recorded_evictions import eviction_text, history_around, recorded_evictions
-from dra_cli.reports.explain.request_counts import count_cells, wording_below
-from dra_cli.reports.instance_type_tables import SERVES, price_text, reasons_text
-from dra_cli.reports.job_list.eviction_risks import eviction_risk
-from dra_cli.reports.job_list.workload_rows import queue_test
-from dra_cli.reports.job_summaries import FAULTY_DEVICE, job_summaries
-from dra_cli.reports.volume_claims import volume_rows
-from dra_cli.reports.wait_causes import reason_title
-from dra_cli.sources.snapshots import Snapshot
-from dra_cli.sources.written_state import has_queues
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
+from dra_reports.explain.held_devices import HeldDevice, held_by
+from dra_reports.explain.hold_rows import HoldRow
+from dra_reports.explain.job_reports import JobReport, MemberState, job_report, member_state, pod_report
+from dra_reports.explain.job_rows import replica_safety
+from dra_reports.explain.recorded_evictions import eviction_text, history_around, recorded_evictions
+from dra_reports.explain.request_counts import count_cells, wording_below
+from dra_reports.listings.eviction_history import Eviction, EvictionHistory, recent_evictions
+from dra_reports.listings.instance_type_tables import SERVES, price_text, reasons_text
+from dra_reports.listings.job_list.eviction_risks import eviction_risk
+from dra_reports.listings.job_list.workload_rows import queue_test
+from dra_reports.listings.job_summaries import FAULTY_DEVICE, job_summaries
+from dra_reports.listings.volume_claims import volume_rows
+from dra_reports.listings.wait_causes import reason_title
+from dra_reports.snapshots.written_state import has_queues
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.protection import class_protects
@@ -55,25 +55,25 @@ class MemberRow(NamedTuple):
     safety: str
 
 
-def job_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def job_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the page of a group or a lone pod."""
     key = JobKey(request.path["namespace"], request.path["name"], request.path["kind"])
     return _page(snapshot, request, job_report(snapshot, key), str(key))
 
 
-def pod_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def pod_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the page of a pod, also of one that was evicted and is gone."""
     key = ObjectKey(request.path["namespace"], request.path["name"])
     return _page(snapshot, request, pod_report(snapshot, key), f"Pod {key}")
 
 
-def evictions_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def evictions_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the list of all known evictions."""
     evictions = request.paged(filtered_evictions(snapshot, request), keys=EVICTION_KEYS)
     return Rendering("evictions_page.html", {"evictions": evictions})
 
 
-def filtered_evictions(snapshot: Snapshot, request: PageRequest) -> list[Eviction]:
+def filtered_evictions(snapshot: CommandSnapshot, request: PageRequest) -> list[Eviction]:
     """Return the evictions that pass the filters, the last one first."""
     is_in_queue = queue_test(snapshot, request.queue)
     return [
@@ -85,7 +85,7 @@ def filtered_evictions(snapshot: Snapshot, request: PageRequest) -> list[Evictio
     ]
 
 
-def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, name: str) -> Rendering:
+def _page(snapshot: CommandSnapshot, request: PageRequest, report: JobReport | None, name: str) -> Rendering:
     if report is None:
         raise PageError(f"{name} does not exist", GONE + (HIDDEN if snapshot.is_partial else ""))
     cluster, job = snapshot.cluster, report.job
@@ -126,7 +126,7 @@ def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, na
     return Rendering("job.html", values | _verdicts(snapshot, request, report))
 
 
-def _verdicts(snapshot: Snapshot, request: PageRequest, report: JobReport) -> dict[str, object]:
+def _verdicts(snapshot: CommandSnapshot, request: PageRequest, report: JobReport) -> dict[str, object]:
     """Return a page of the groups of nodes, or with `node` in the query that node's group and all its names."""
     if (found := report.explanation) is None:
         return {}
@@ -160,7 +160,7 @@ def _by_cause(holds: Sequence[HoldRow]) -> list[list[HoldRow]]:
     return list(grouped_by(holds, lambda one: (one.what, one.reason, one.until)).values())
 
 
-def _preemptibility(snapshot: Snapshot, job: Job, pods: Sequence[Pod]) -> str:
+def _preemptibility(snapshot: CommandSnapshot, job: Job, pods: Sequence[Pod]) -> str:
     cluster = snapshot.cluster
     if pods and (cluster.queues or not snapshot.is_partial):
         found = {bool(cluster.charges.why_protected(one)) for one in pods}
@@ -171,13 +171,13 @@ def _preemptibility(snapshot: Snapshot, job: Job, pods: Sequence[Pod]) -> str:
     return "partly preemptible" if len(found) > 1 else "not preemptible" if True in found else "preemptible"
 
 
-def _troubles(snapshot: Snapshot, report: JobReport) -> list[str]:
+def _troubles(snapshot: CommandSnapshot, report: JobReport) -> list[str]:
     """Return the badges of a degraded job. A pod has only its own fault, and not those of its job."""
     titles = [one.title for one in job_summaries(snapshot).troubles.get(report.key, ())]
     return titles or ([FAULTY_DEVICE] if report.faults else [])
 
 
-def _member_keys(snapshot: Snapshot, report: JobReport) -> SortKeys[Pod]:
+def _member_keys(snapshot: CommandSnapshot, report: JobReport) -> SortKeys[Pod]:
     return {
         "pod": lambda one: one.metadata.name,
         "state": lambda one: member_state(snapshot.cluster, one).value,
@@ -187,7 +187,7 @@ def _member_keys(snapshot: Snapshot, report: JobReport) -> SortKeys[Pod]:
     }
 
 
-def _member(snapshot: Snapshot, report: JobReport, pod: Pod) -> MemberRow:
+def _member(snapshot: CommandSnapshot, report: JobReport, pod: Pod) -> MemberRow:
     cluster = snapshot.cluster
     is_placed = cluster.placements.is_committed(pod.key)
     return MemberRow(

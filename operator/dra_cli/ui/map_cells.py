@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import NamedTuple
 
-from dra_cli.reports.device_census import CORDONED, FREE, HELD, TAINTED, USED, DeviceEntry, DeviceHolder
+from dra_reports.listings.device_census import CORDONED, FREE, HELD, TAINTED, USED, DeviceEntry, DeviceHolder
 from dra_scheduling.basics.mappings import grouped_by
 
 STRANDED, UNUSABLE, UNKNOWN = "stranded", "unusable", "unknown"

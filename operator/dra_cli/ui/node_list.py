@@ -2,13 +2,13 @@
 
 from typing import NamedTuple
 
-from dra_cli.reports.device_census import CORDONED, FAULTY, NOT_READY, DeviceCounts
-from dra_cli.reports.device_racks import node_racks
-from dra_cli.reports.device_report import DevicesOfNode, device_report
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.device_filters import DeviceFilter
 from dra_cli.ui.device_map import IN_MAINTENANCE, MAINTENANCE_AHEAD, node_notes
 from dra_cli.ui.page_contract import PageRequest, Rendering, SortKeys
+from dra_reports.listings.device_census import CORDONED, FAULTY, NOT_READY, DeviceCounts
+from dra_reports.listings.device_racks import node_racks
+from dra_reports.listings.device_report import DevicesOfNode, device_report
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.charges.restricted_nodes import has_capacity
 from dra_scheduling.model.pods import Node
@@ -44,7 +44,7 @@ class NodeLine(NamedTuple):
         return ", ".join(map(str, self.devices.models))
 
 
-def nodes_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def nodes_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the nodes that pass the filters, by rack and name."""
     cluster, report, state = snapshot.cluster, device_report(snapshot), request.query.get("state", "")
     wanted = DeviceFilter(snapshot, PageRequest(request.route, query={"model": request.model}))
@@ -90,7 +90,7 @@ def taints_of(node: Node) -> str:
     return ", ".join([one.text for one in node.spec.taints])
 
 
-def _line(snapshot: Snapshot, state: NodeState, rack: str, devices: DevicesOfNode) -> NodeLine:
+def _line(snapshot: CommandSnapshot, state: NodeState, rack: str, devices: DevicesOfNode) -> NodeLine:
     notes = dict(node_notes(snapshot, state.node.name))
     if notes.keys().isdisjoint((NOT_READY, FAULTY, CORDONED, IN_MAINTENANCE)):
         is_ready = has_capacity(state.node)

@@ -2,9 +2,11 @@
 
 from collections import Counter
 
-from dra_cli.reports.instance_type_tables import types_of
-from dra_cli.reports.job_list.workload_rows import queue_test
-from dra_cli.reports.nodeclaim_progress import (
+from dra_cli.sources.snapshots import CommandSnapshot
+from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
+from dra_reports.listings.instance_type_tables import types_of
+from dra_reports.listings.job_list.workload_rows import queue_test
+from dra_reports.listings.nodeclaim_progress import (
     DELETING,
     FAILED,
     PLANNED,
@@ -14,9 +16,7 @@ from dra_cli.reports.nodeclaim_progress import (
     plain_waits,
     progress_of,
 )
-from dra_cli.reports.nominated_pods import fate_of, fate_rows
-from dra_cli.sources.snapshots import Snapshot
-from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
+from dra_reports.listings.nominated_pods import fate_of, fate_rows
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import nominees_of
@@ -38,7 +38,7 @@ NODECLAIM_KEYS: SortKeys[NodeClaim] = {
 }
 
 
-def nodeclaims_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def nodeclaims_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the NodeClaims that are on their way, those that have failed or are leaving, and the finished ones."""
     claims = _filtered(snapshot, request)
     phases = {claim.name: phase_of(claim) for claim in claims}
@@ -62,7 +62,7 @@ def nodeclaims_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     return Rendering("nodeclaims.html", {**values, **pages})
 
 
-def nodeclaim_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def nodeclaim_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return one NodeClaim with its gate and its pods. Raises `PageError`."""
     cluster, name = snapshot.cluster, request.path["name"]
     claim = cluster.inventory.claims.get(name)
@@ -84,7 +84,7 @@ def nodeclaim_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     return Rendering("nodeclaim.html", values)
 
 
-def _filtered(snapshot: Snapshot, request: PageRequest) -> list[NodeClaim]:
+def _filtered(snapshot: CommandSnapshot, request: PageRequest) -> list[NodeClaim]:
     cluster, is_wanted = snapshot.cluster, queue_test(snapshot, request.queue)
 
     def has_queue(claim: NodeClaim) -> bool:

@@ -1,7 +1,6 @@
 """The first page: the sums of the other pages' reports."""
 
-from dra_cli.reports.job_list.workload_rows import queue_test
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.device_filters import model_figures
 from dra_cli.ui.device_map import idle_devices
 from dra_cli.ui.job_pages import filtered_evictions
@@ -19,6 +18,7 @@ from dra_cli.ui.queue_pages import (
     waiting_rows,
     waits_within_quota,
 )
+from dra_reports.listings.job_list.workload_rows import queue_test
 from dra_scheduling.charges.capacity import Capacity
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.pods import Node
@@ -26,7 +26,7 @@ from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 
 
-def overview_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def overview_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the devices by model, the queues, the waiting jobs by reason, and the latest evictions."""
     queues, waiting = top_queues(snapshot, request), waiting_reasons(snapshot, request)
     values = {
@@ -46,7 +46,7 @@ def overview_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     return Rendering("overview.html", values)
 
 
-def _plots(snapshot: Snapshot, request: PageRequest) -> list[StackedPlot]:
+def _plots(snapshot: CommandSnapshot, request: PageRequest) -> list[StackedPlot]:
     namespace, queue, is_in_queue = request.namespace, request.queue, queue_test(snapshot, request.queue)
     return stacked_plots(
         snapshot.kept(QueueHistory),
@@ -56,13 +56,13 @@ def _plots(snapshot: Snapshot, request: PageRequest) -> list[StackedPlot]:
     )
 
 
-def _capacity(snapshot: Snapshot) -> Amounts:
+def _capacity(snapshot: CommandSnapshot) -> Amounts:
     if snapshot.cluster.queues:
         return snapshot.cluster.charges.total()
     return snapshot.kept(_capacity_without_queues, Node, ResourceSlice, DeviceClass, DeviceTaintRule)
 
 
-def _capacity_without_queues(snapshot: Snapshot) -> Amounts:
+def _capacity_without_queues(snapshot: CommandSnapshot) -> Amounts:
     """Return the sum over all nodes, which the cluster follows only where it has Queues."""
     charges = snapshot.cluster.charges
     capacity = Capacity(charges.measure(), charges.sources.nodes, charges.sources.pools, charges.sources.classes)

@@ -5,9 +5,9 @@ from dataclasses import dataclass, field
 from http import HTTPStatus
 from typing import Any, NamedTuple
 
-from dra_cli.reports.device_racks import natural_order
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.sharing.read_rights import Visitor
+from dra_reports.listings.device_racks import natural_order
 
 ROWS = 100
 MOST_DIGITS = 9
@@ -142,4 +142,4 @@ class PageError(Exception):
         self.rendering = Rendering("message.html", {"title": title, "message": message}, status)
 
 
-PageFunction = Callable[[Snapshot, PageRequest], Rendering | Later]
+PageFunction = Callable[[CommandSnapshot, PageRequest], Rendering | Later]

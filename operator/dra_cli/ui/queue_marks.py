@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from itertools import count
 
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.crds.queues import Queue
 
@@ -55,7 +55,7 @@ class QueueMarks:
         return self(name).colour if name in {None, GUEST_QUEUE, *self._marks} else _colour(len(self.names) + index)
 
 
-def queue_marks_of(snapshot: Snapshot) -> QueueMarks:
+def queue_marks_of(snapshot: CommandSnapshot) -> QueueMarks:
     """Return the marks of the snapshot's Queues: leaves first, and by age, so that a new one recolours no leaf."""
     queues = sorted(snapshot.of(Queue), key=lambda one: one.metadata.creation_timestamp or "")
     parents = {one.spec.parent_queue for one in queues}

@@ -8,12 +8,15 @@ from itertools import islice
 from operator import attrgetter
 from typing import NamedTuple
 
-from dra_cli.reports import queue_states
-from dra_cli.reports.device_report import device_report
-from dra_cli.reports.device_usage import DeviceHours, parts_of_gpu, recorded_usage, summed_hours
-from dra_cli.reports.explain.quota_waits import bounded_quota_waits
-from dra_cli.reports.job_list.eviction_risks import eviction_risk
-from dra_cli.reports.job_list.workload_rows import (
+from dra_cli.sources.snapshots import CommandSnapshot
+from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering, SortKeys
+from dra_cli.ui.plots.daily_plot import daily_plot
+from dra_reports.explain.quota_waits import bounded_quota_waits
+from dra_reports.listings import queue_states
+from dra_reports.listings.device_report import device_report
+from dra_reports.listings.device_usage import DeviceHours, parts_of_gpu, recorded_usage, summed_hours
+from dra_reports.listings.job_list.eviction_risks import eviction_risk
+from dra_reports.listings.job_list.workload_rows import (
     WorkloadRow,
     counting,
     devices_of,
@@ -21,7 +24,7 @@ from dra_cli.reports.job_list.workload_rows import (
     queue_test,
     workload_rows,
 )
-from dra_cli.reports.job_summaries import (
+from dra_reports.listings.job_summaries import (
     CauseTotal,
     JobSummaries,
     JobSummary,
@@ -29,14 +32,11 @@ from dra_cli.reports.job_summaries import (
     cause_totals,
     job_summaries,
 )
-from dra_cli.reports.jobs_of_model import jobs_of_model
-from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.reports.queue_positions import bounded_positions
-from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, QueueAmounts, QueueSummary, viewed_queues
-from dra_cli.sources.snapshots import Snapshot
-from dra_cli.sources.written_state import has_queues
-from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering, SortKeys
-from dra_cli.ui.plots.daily_plot import daily_plot
+from dra_reports.listings.jobs_of_model import jobs_of_model
+from dra_reports.listings.nodeclaim_progress import age_text
+from dra_reports.listings.queue_positions import bounded_positions
+from dra_reports.listings.queue_states import AS_WRITTEN, UNSEEN_QUEUES, QueueAmounts, QueueSummary, viewed_queues
+from dra_reports.snapshots.written_state import has_queues
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import GUEST_QUEUE
@@ -113,12 +113,12 @@ HOURS_KEYS: SortKeys[DeviceHours] = {
 }
 
 
-def queues_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def queues_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the tree, who borrows from whom, the waiting jobs, and the device hours."""
     return Rendering("queues.html", _queue_values(snapshot, request) | {"queue": None})
 
 
-def queue_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def queue_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the same for one queue and those below it. Raises `PageError`."""
     name = request.path["name"]
     state = snapshot.kept(_states, object).get(name)
@@ -131,7 +131,7 @@ def queue_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     return Rendering("queues.html", values | {"queue": name, "state": state, "bars": bars})
 
 
-def jobs_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def jobs_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the jobs: the degraded ones first, then the waiting ones."""
     summaries, words = job_summaries(snapshot), request.search.casefold().split()
     jobs = _filtered(snapshot, request, listed_jobs(snapshot))
@@ -174,35 +174,35 @@ def job_text(job: JobSummary) -> str:
     return f"{job.kind} {job.key.namespace}/{job.name} {job.key.name} {job.workload or ''}".casefold()
 
 
-def waiting_reasons(snapshot: Snapshot, request: PageRequest) -> list[CauseTotal]:
+def waiting_reasons(snapshot: CommandSnapshot, request: PageRequest) -> list[CauseTotal]:
     """Return the waiting jobs that pass the filters, by cause."""
     return cause_totals(_filtered(snapshot, request, job_summaries(snapshot).waiting.values()))
 
 
-def waiting_rows(snapshot: Snapshot, request: PageRequest) -> int:
+def waiting_rows(snapshot: CommandSnapshot, request: PageRequest) -> int:
     """Return how many rows of the list of jobs wait and pass the filters."""
     return len({one.row for one in _filtered(snapshot, request, job_summaries(snapshot).waiting.values())})
 
 
-def degraded_jobs(snapshot: Snapshot, request: PageRequest) -> list[JobSummary]:
+def degraded_jobs(snapshot: CommandSnapshot, request: PageRequest) -> list[JobSummary]:
     """Return the jobs that pass the filters and need repair or have a faulty device or node."""
     summaries = job_summaries(snapshot)
     return _filtered(snapshot, request, map(summaries.by_key.__getitem__, sorted(summaries.troubles)))
 
 
-def waits_within_quota(snapshot: Snapshot, request: PageRequest) -> list[tuple[str, QuotaWait]]:
+def waits_within_quota(snapshot: CommandSnapshot, request: PageRequest) -> list[tuple[str, QuotaWait]]:
     """Return the queues that pass the filter and have a job which is kept from its quota."""
     is_wanted, waits = queue_test(snapshot, request.queue), bounded_quota_waits(snapshot)
     return [(name, waits[name]) for name in sorted(waits) if not request.queue or is_wanted(name)]
 
 
-def hidden_queues(snapshot: Snapshot, request: PageRequest) -> list[ViewedQueue]:
+def hidden_queues(snapshot: CommandSnapshot, request: PageRequest) -> list[ViewedQueue]:
     """Return the queues that pass the filters as QueueViews have them, for a user who may not list the Queues."""
     viewed = viewed_queues(snapshot, request.namespace or None) if Queue in snapshot.unseen else {}
     return [one for name, one in viewed.items() if request.queue in {"", name}]
 
 
-def top_queues(snapshot: Snapshot, request: PageRequest, most: int = 12) -> Sequence[TreeRow]:
+def top_queues(snapshot: CommandSnapshot, request: PageRequest, most: int = 12) -> Sequence[TreeRow]:
     """Return as many levels of the tree as fit into so many rows, or the beginning of the first one."""
     rows = _tree(snapshot, request, _filtered(snapshot, request, job_summaries(snapshot).waiting.values()))
     depths = sorted(one.depth for one in rows)
@@ -214,11 +214,11 @@ def tree_page(request: PageRequest, rows: Sequence[TreeRow]) -> Paged[TreeRow]:
     return replace(request.paged(rows, parameter="tree"), order=request.order(TREE_KEYS, "tree"))
 
 
-def _models(snapshot: Snapshot) -> list[str]:
+def _models(snapshot: CommandSnapshot) -> list[str]:
     return device_report(snapshot).model_names
 
 
-def _states(snapshot: Snapshot) -> dict[str, QueueSummary]:
+def _states(snapshot: CommandSnapshot) -> dict[str, QueueSummary]:
     tree = snapshot.cluster.queues
     names = queue_states.tree_lines(tree, job_summaries(snapshot).queues) if tree else {}
     if snapshot.is_partial:
@@ -227,7 +227,7 @@ def _states(snapshot: Snapshot) -> dict[str, QueueSummary]:
     return {one.name: one for one in queue_states.seen_queue_states(snapshot, names)}
 
 
-def _filtered(snapshot: Snapshot, request: PageRequest, every: Iterable[JobSummary]) -> list[JobSummary]:
+def _filtered(snapshot: CommandSnapshot, request: PageRequest, every: Iterable[JobSummary]) -> list[JobSummary]:
     jobs = list(every)
     if namespace := request.namespace:
         jobs = [one for one in jobs if one.key.namespace == namespace]
@@ -240,7 +240,7 @@ def _filtered(snapshot: Snapshot, request: PageRequest, every: Iterable[JobSumma
     return jobs
 
 
-def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]:
+def _queue_values(snapshot: CommandSnapshot, request: PageRequest) -> dict[str, object]:
     waiting = _filtered(snapshot, request, job_summaries(snapshot).waiting.values())
     top, is_wanted = request.queue, queue_test(snapshot, request.queue)
     loans = [
@@ -275,7 +275,7 @@ def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]
     }
 
 
-def _tree(snapshot: Snapshot, request: PageRequest, waiting: Iterable[JobSummary]) -> list[TreeRow]:
+def _tree(snapshot: CommandSnapshot, request: PageRequest, waiting: Iterable[JobSummary]) -> list[TreeRow]:
     tree, top = snapshot.cluster.queues, request.queue
     states = [one for one in snapshot.kept(_states, object).values() if not top or top in (one.name, *one.path)]
     counts = Counter[str]()
@@ -318,14 +318,14 @@ def _in_the_tree(state: QueueSummary) -> Sequence[QueueAmounts]:
     return shown or [one for one in state.resources if one.name == GPU]
 
 
-def _scale(some: Sequence[QueueAmounts], snapshot: Snapshot) -> int:
+def _scale(some: Sequence[QueueAmounts], snapshot: CommandSnapshot) -> int:
     """Return the largest amount to draw. A limit far above the cluster would shrink every bar."""
     total = INFINITE - 1 if snapshot.is_partial else snapshot.cluster.charges.total().get(some[0].name, 0)
     amounts = (each for one in some for each in (one.allocated, one.fair_share, one.quota) if each < INFINITE)
     return max((*amounts, *(one.limit for one in some if one.limit <= total)))
 
 
-def _waiting_jobs(snapshot: Snapshot, request: PageRequest, waiting: Sequence[JobSummary]) -> Paged[JobLine]:
+def _waiting_jobs(snapshot: CommandSnapshot, request: PageRequest, waiting: Sequence[JobSummary]) -> Paged[JobLine]:
     """Return the fronts of all queues first. Where jobs are hidden, the positions are the published ones."""
     places = bounded_positions(snapshot).places if waiting else {}
     place = {one.key: places.get(one.key, QueuePosition()) for one in waiting}
@@ -347,7 +347,7 @@ def _waiting_jobs(snapshot: Snapshot, request: PageRequest, waiting: Sequence[Jo
     return paged.of(rows)
 
 
-def _job_keys(snapshot: Snapshot) -> SortKeys[JobSummary]:
+def _job_keys(snapshot: CommandSnapshot) -> SortKeys[JobSummary]:
     devices = snapshot.kept(JobSummaries).device_totals()
     return {
         "job": lambda one: one.name,
@@ -365,14 +365,14 @@ def _cause(job: JobSummary) -> str:
     return job.cause.title if job.cause else ""
 
 
-def _job_lines(snapshot: Snapshot, rows: Sequence[WorkloadRow]) -> list[JobLine]:
+def _job_lines(snapshot: CommandSnapshot, rows: Sequence[WorkloadRow]) -> list[JobLine]:
     is_counted = rows and Queue in snapshot.unseen and len(snapshot.by_key(Pod)) <= MOST_COUNTED
     with counting(snapshot.cluster) if is_counted else nullcontext():
         amounts = [devices_of(snapshot, row.parts) for row in rows]
     return [_job_line(snapshot, *one) for one in zip(rows, amounts, strict=True)]
 
 
-def _job_line(snapshot: Snapshot, row: WorkloadRow, amounts: Mapping[str, str]) -> JobLine:
+def _job_line(snapshot: CommandSnapshot, row: WorkloadRow, amounts: Mapping[str, str]) -> JobLine:
     devices = ", ".join(f"{amount} {name}" for name, amount in amounts.items())
     age = age_text(row.whole.since, snapshot.now)
     running = (pod for one in row.parts if one.placed for pod in job_summaries(snapshot).pods_of(one.key))

@@ -19,8 +19,7 @@ from aiohttp.http_exceptions import HttpProcessingError
 
 from dra_cli.commands.command import DONE
 from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
-from dra_cli.sources.snapshots import Snapshot, snapshots
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.sources.snapshots import CommandSnapshot, snapshots
 from dra_cli.ui.browser_ticket import BrowserTicket
 from dra_cli.ui.cluster_feed import ClusterFeed
 from dra_cli.ui.page_contract import PageRequest
@@ -33,6 +32,7 @@ from dra_cli.ui.site_thread import SiteThread
 from dra_cli.ui.source_notices import file_notices
 from dra_cli.ui.web_server import WebServer
 from dra_cli.ui.web_site import WebSite
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.model.expiry import YOUNG_OBJECTS
 
 LONGEST_HEADER = 64 << 10
@@ -55,7 +55,7 @@ def run_ui(arguments: argparse.Namespace) -> int:
             stack.callback(live.close)
             if arguments.login:
                 guard = SharedGuard(arguments, AccessReviews(live.request), lambda: thread.sites.scope)
-            snapshot = Snapshot(arguments, "cluster", "default" if arguments.login else live.namespace)
+            snapshot = CommandSnapshot(arguments, "cluster", "default" if arguments.login else live.namespace)
             site = WebSite(snapshot, guard.root, live.context or live.server, is_live=True)
             thread = SiteThread(site, is_shared=guard.is_shared)
             ClusterFeed(live, thread).start()

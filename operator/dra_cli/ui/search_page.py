@@ -5,16 +5,16 @@ from collections.abc import Callable, Iterable
 from functools import partial
 from typing import NamedTuple
 
-from dra_cli.reports.device_census import FREE, DeviceEntry
-from dra_cli.reports.device_racks import node_racks
-from dra_cli.reports.device_report import device_report
-from dra_cli.reports.job_summaries import JobSummary, job_summaries
-from dra_cli.reports.nodeclaim_progress import phase_of
-from dra_cli.sources.snapshots import Snapshot
-from dra_cli.terminal.output import counted
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.node_list import taints_of
 from dra_cli.ui.page_contract import ROWS, Paged, PageRequest, Rendering
 from dra_cli.ui.queue_pages import job_text
+from dra_reports.listings.device_census import FREE, DeviceEntry
+from dra_reports.listings.device_racks import node_racks
+from dra_reports.listings.device_report import device_report
+from dra_reports.listings.job_summaries import JobSummary, job_summaries
+from dra_reports.listings.nodeclaim_progress import phase_of
+from dra_reports.text.blocks import counted
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.queues import Queue
@@ -43,7 +43,7 @@ class SearchSection(NamedTuple):
     hits: Paged[SearchHit]
 
 
-def search_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+def search_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the first few objects of each kind that have all words in their names, or with `kind` all of that one."""
     words, only = list(dict.fromkeys(request.search.casefold().split()))[:MOST_WORDS], request.query.get("kind", "")
     results: list[SearchSection] = []

@@ -6,11 +6,11 @@ from http import HTTPStatus
 from dra_cli.manifests.shipped_files import crd_files
 from dra_cli.sources.live_cluster import ListRefusedError
 from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
-from dra_cli.sources.snapshots import Snapshot
-from dra_cli.terminal.output import counted
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.sharing.read_rights import Kind, ReadRights
 from dra_cli.ui.web_site import PageNotice
+from dra_reports.text.blocks import counted
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.kinds import KIND_OF, ApiKind
 from dra_scheduling.model.pods import Pod
@@ -32,7 +32,7 @@ def cluster_notices(live: ReconnectingCluster, *, is_loaded: bool) -> list[PageN
     return notices
 
 
-def file_notices(snapshot: Snapshot) -> list[PageNotice]:
+def file_notices(snapshot: CommandSnapshot) -> list[PageNotice]:
     """Return the notices for files. They say only where problems are: a message may quote an environment value."""
     places = [one._replace(message="") for one in snapshot.problems]
     notices = _passed_over(places, " The terminal says what is wrong.")

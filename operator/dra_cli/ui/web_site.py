@@ -9,14 +9,14 @@ from typing import NamedTuple
 
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 
-from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.sources.shard_filter import shards_note
-from dra_cli.sources.snapshots import Snapshot
-from dra_cli.terminal.escaping import escaped
-from dra_cli.terminal.problems import UnusableInputError
+from dra_cli.sources.shard_notes import shards_note
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.page_contract import Later, PageError, PageFunction, PageRequest, Rendering
 from dra_cli.ui.queue_marks import QueueMarks, queue_marks_of
 from dra_cli.ui.routes import ROUTES, PageUrls, request_for
+from dra_reports.listings.nodeclaim_progress import age_text
+from dra_reports.text.control_characters import escaped
+from dra_reports.text.problems import UnusableInputError
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node, Pod
 
@@ -38,7 +38,7 @@ class HtmlPage(NamedTuple):
     html: str
 
 
-def _shard_notices(snapshot: Snapshot) -> list[PageNotice]:
+def _shard_notices(snapshot: CommandSnapshot) -> list[PageNotice]:
     shards = snapshot.unchosen_shards
     text = shards_note(shards, snapshot.shard_label, "start dra ui with --shard NAME")
     return [PageNotice("shards", "info", "This cluster has shards", text)] if len(shards) > 1 else []
@@ -47,7 +47,7 @@ def _shard_notices(snapshot: Snapshot) -> list[PageNotice]:
 class WebSite:
     """The pages of one snapshot. `source` says what is shown, and `is_live` whether that changes."""
 
-    def __init__(self, snapshot: Snapshot, root: str = "/", source: str = "", *, is_live: bool = False) -> None:
+    def __init__(self, snapshot: CommandSnapshot, root: str = "/", source: str = "", *, is_live: bool = False) -> None:
         self.snapshot = snapshot
         self.root = root
         self.source = source or snapshot.source
@@ -93,7 +93,7 @@ class WebSite:
         return HtmlPage(rendering.status, template.render(common | {**rendering.values}))
 
 
-def _namespaces(snapshot: Snapshot) -> list[str]:
+def _namespaces(snapshot: CommandSnapshot) -> list[str]:
     return sorted({key.namespace for key in snapshot.by_key(Pod)})
 
 

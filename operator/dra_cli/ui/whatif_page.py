@@ -9,11 +9,11 @@ from collections.abc import Iterator
 from dra_cli.simulation.whatif.question_and_answer import PASTED, PodProspect, WhatIfAnswer, WhatIfQuestion
 from dra_cli.simulation.whatif.runner import WhatIfRunner, budget_for
 from dra_cli.simulation.whatif.sample_manifests import SAMPLES, queue_sample, sample_text
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.terminal.label_selectors import DNS_LABEL
-from dra_cli.terminal.output import counted
-from dra_cli.terminal.problems import InputProblem
 from dra_cli.ui.page_contract import Later, PageRequest, Rendering
+from dra_reports.text.blocks import counted
+from dra_reports.text.problems import InputProblem
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Node, Pod
 
@@ -39,7 +39,7 @@ _RUNNER = WhatIfRunner()
 class _Preparation:
     """Keeps the runner's copy of a large cluster close to the snapshot."""
 
-    def __init__(self, snapshot: Snapshot) -> None:
+    def __init__(self, snapshot: CommandSnapshot) -> None:
         self._snapshot, self._due = snapshot, 0.0
         snapshot.watchers.append(self.update)
 
@@ -50,7 +50,7 @@ class _Preparation:
             _RUNNER.prepare(_flags(snapshot), snapshot.objects)
 
 
-def whatif_page(snapshot: Snapshot, request: PageRequest) -> Rendering | Later:
+def whatif_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering | Later:
     """Return the form, and after a POST the answer above it."""
     form, objects = request.form, snapshot.objects
     snapshot.kept(_Preparation).update()
@@ -82,14 +82,14 @@ def whatif_page(snapshot: Snapshot, request: PageRequest) -> Rendering | Later:
     return Later(lambda: shown(_RUNNER.answer(question, objects, seconds)))
 
 
-def _sample(snapshot: Snapshot, request: PageRequest) -> str:
+def _sample(snapshot: CommandSnapshot, request: PageRequest) -> str:
     name = request.query.get("sample", "")
     if name == QUEUE_SAMPLE:
         return queue_sample(snapshot, request.queue)
     return sample_text(SAMPLES[name], snapshot, request.queue) if name in SAMPLES else ""
 
 
-def _flags(snapshot: Snapshot) -> argparse.Namespace:
+def _flags(snapshot: CommandSnapshot) -> argparse.Namespace:
     return argparse.Namespace(**{name: one for name, one in vars(snapshot.arguments).items() if not callable(one)})
 
 

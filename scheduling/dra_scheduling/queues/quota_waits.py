@@ -1,6 +1,6 @@
 """Why a job waits within its queue's quota: the closed list of causes, and how Queues and pods store one.
 
-`cycle/status/quota_obstacles.py` finds the cause. All else only renders it.
+`dra_reports/status/quota_obstacles.py` finds the cause. All else only renders it.
 """
 
 import re

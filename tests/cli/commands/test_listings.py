@@ -16,7 +16,7 @@ from dra_cli.arguments import parser
 from dra_cli.commands.claims.run import claim_listing
 from dra_cli.commands.devices.run import device_listing
 from dra_cli.commands.listings import Listing, follow
-from dra_cli.sources.snapshots import Snapshot, snapshots
+from dra_cli.sources.snapshots import CommandSnapshot, snapshots
 from dra_controlplane.client import ApiClient
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
@@ -133,7 +133,7 @@ def test_pods_are_found_through_their_owners(words: str, api: str, spec: dict[st
     assert json.loads(dra("explain", words, "-f", "-", text=text).out)["summary"] == summary
 
 
-def changing(*words: str) -> Iterator[Snapshot]:
+def changing(*words: str) -> Iterator[CommandSnapshot]:
     """Yield the cluster; then after time has passed, after a claim is deallocated, and after it and a pod are gone."""
     snapshot = next(snapshots(parser("dra").parse_args([*words, "-f", CLUSTER])))
     yield snapshot
@@ -172,7 +172,7 @@ def test_a_watch_of_one_name_outlives_its_object() -> None:
 def test_a_watched_description_repeats_its_title_and_what_is_new() -> None:
     states = iter([["T", "a", "b"], ["T", "a", "c"], ["T", "a", "c"], ["T", "a"], ["U", "a"]])
 
-    def lister(_: Snapshot) -> Listing:
+    def lister(_: CommandSnapshot) -> Listing:
         blocks = next(states)
         return Listing({"pod": {"version": object()}}, lambda _: blocks, is_single=True)
 

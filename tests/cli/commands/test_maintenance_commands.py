@@ -11,8 +11,8 @@ from dra_cases.command import as_list, dra, findings
 from dra_cases.gpu_clusters import objects
 from dra_cases.stuck_jobs import sound_job
 from dra_cli.commands.doctor.run import CHECKS
-from dra_cli.reports.wait_causes import cause_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_reports.listings.wait_causes import cause_of
 from dra_scheduling.basics.refusals import FoldedReason, one_line
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.metadata.run_limit import RUN_LIMIT

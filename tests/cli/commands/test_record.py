@@ -13,7 +13,7 @@ from dra_cli.commands.record.table_file import recorded_table
 from dra_cli.simulation.job_tables.job_parts import JOB_KINDS, read_part
 from dra_cli.simulation.job_tables.observed_jobs import ObservedJob
 from dra_cli.simulation.job_tables.read_table import read_job_table
-from dra_cli.terminal.problems import UnusableInputError
+from dra_reports.text.problems import UnusableInputError
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.wire import key_of

@@ -4,7 +4,7 @@ import pytest
 import yaml
 
 from dra_cli.manifests.documents import DUMPED_AT, BrokenTextError, documents
-from dra_cli.terminal.problems import InputProblem, each_once
+from dra_reports.text.problems import InputProblem, each_once
 
 FLOOD = "a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n" + "".join(
     f"a{level}: &a{level} [{', '.join([f'*a{level - 1}'] * 10)}]\n" for level in range(1, 9)

@@ -5,9 +5,9 @@ from msgspec.structs import replace
 
 from dra_cases.command import as_list, dra
 from dra_cases.web_sites import NOW, site_of_objects
-from dra_cli.reports.eviction_history import MOST_KEPT, recent_evictions
-from dra_cli.reports.job_list.returning_jobs import returning_jobs
 from dra_operator.roles.binder.role import EventReport
+from dra_reports.listings.eviction_history import MOST_KEPT, recent_evictions
+from dra_reports.listings.job_list.returning_jobs import returning_jobs
 from dra_scheduling.cycle.evictions.past_evictions import history_key
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta, OwnerReference

@@ -8,13 +8,13 @@ from dra_builders.gpu_worlds import NOW
 from dra_builders.timed_worlds import HOUR, timed
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.web_sites import site_of_objects
-from dra_cli.reports.job_list.eviction_risks import eviction_risk
-from dra_cli.reports.queue_states import viewed_queues
-from dra_cli.sources.written_state import published_queue, several_default_queues
 from dra_operator.roles.scheduler.writers.queue_views import QueueViewSampler
+from dra_reports.listings.job_list.eviction_risks import eviction_risk
+from dra_reports.listings.queue_states import viewed_queues
+from dra_reports.snapshots.written_state import published_queue, several_default_queues
+from dra_reports.status.queue_positions import find_positions
+from dra_reports.status.queue_views import namespace_lines
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.status.queue_positions import find_positions
-from dra_scheduling.cycle.status.queue_views import namespace_lines
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.queue_views import QueueView, QueueViewStatus, ViewedJob, ViewedQueue
 from dra_scheduling.model.kinds import KIND_OF

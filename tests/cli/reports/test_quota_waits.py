@@ -12,7 +12,7 @@ from dra_cases.published import settings_record
 from dra_cases.web_sites import site_of_objects
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.job_checks import quota_findings
-from dra_cli.reports.explain import quota_waits
+from dra_reports.explain import quota_waits
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.crds.device_usage import LAST_RESORT_SINCE
 from dra_scheduling.wire import read

@@ -9,12 +9,12 @@ from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_builders.timed_worlds import HOUR, timed
 from dra_cases.command import as_list, dra
 from dra_cases.gpu_clusters import cluster_of
-from dra_cli.reports import queue_positions
-from dra_cli.reports.explain.position_rows import position_row
+from dra_reports.explain.position_rows import position_row
+from dra_reports.listings import queue_positions
+from dra_reports.status.group_status import group_report, pod_group_status
+from dra_reports.status.queue_positions import IN_LINE, find_positions, position_condition
+from dra_reports.status.queue_views import NamespaceLine, is_line_outdated, namespace_lines
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
-from dra_scheduling.cycle.status.queue_positions import IN_LINE, find_positions, position_condition
-from dra_scheduling.cycle.status.queue_views import NamespaceLine, is_line_outdated, namespace_lines
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.crds.podgroups import PodGroupStatus, QueuePosition

@@ -16,9 +16,9 @@ from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_cases.web_sites import site_of_files, site_of_objects
 from dra_cli.commands.explain.json_output import explanation_as_json
-from dra_cli.reports.explain import job_reports
-from dra_cli.reports.explain.job_reports import pod_report
 from dra_cli.ui.source_notices import file_notices
+from dra_reports.explain import job_reports
+from dra_reports.explain.job_reports import pod_report
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read

@@ -11,9 +11,9 @@ from msgspec.structs import replace
 from dra_cases.web_sites import NOW, site_of_files, site_of_objects
 from dra_cli.__main__ import main
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
-from dra_cli.reports import queue_positions as line_columns
-from dra_cli.reports.job_summaries import job_summaries
-from dra_cli.reports.wait_causes import cause_of
+from dra_reports.listings import queue_positions as line_columns
+from dra_reports.listings.job_summaries import job_summaries
+from dra_reports.listings.wait_causes import cause_of
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.conditions import Condition

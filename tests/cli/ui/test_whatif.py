@@ -35,8 +35,8 @@ from dra_cli.simulation.whatif.question_and_answer import PodProspect, WhatIfDep
 from dra_cli.simulation.whatif.runner import BUSY, MOST_ASKERS, REPLACED, WhatIfRunner
 from dra_cli.simulation.whatif.sample_manifests import SAMPLES, queue_sample, sample_text
 from dra_cli.simulation.whatif.worker_protocol import BEGUN, Ask
-from dra_cli.terminal.problems import UnusableInputError
 from dra_controlplane.waiting import wait_until
+from dra_reports.text.problems import UnusableInputError
 from dra_scheduling.basics.features import DEFAULT_FEATURES
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.claims import ResourceClaim

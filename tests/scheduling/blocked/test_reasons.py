@@ -11,11 +11,11 @@ from dra_builders.gpu_worlds import GPU_NAME, NOW
 from dra_builders.obstacles import MISSPELT, OBSTACLES, Scene, assert_blocked, group_of, join, needs_peer
 from dra_cases.gpu_clusters import gpus, objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_reports.status.jobs_within_quota import jobs_within_quota
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.blocked.absences import Absences
 from dra_scheduling.blocked.reasons import ABSENCES, REASONS, BlockedNodes, BlockedShare, Stale
 from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES
-from dra_scheduling.cycle.status.jobs_within_quota import jobs_within_quota
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import Queue

@@ -15,13 +15,13 @@ from dra_cases.model_worlds import WAYS, model_world, settled
 from dra_cases.victim_worlds import VictimWorld
 from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
+from dra_reports.status.group_status import group_report
 from dra_scenarios.offline import LibraryRun
 from dra_scenarios.scenario import Scenario, differences
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.replicas import protection_cache
 from dra_scheduling.cluster.pod_placement import NO_HINTS, decide_pod
-from dra_scheduling.cycle.status.group_status import group_report
 from dra_scheduling.jobs.owners.job_labels import SERVES_LABEL
 from dra_scheduling.model.metadata.grant import GRANT, Grant, grant_of, with_grant
 from dra_scheduling.model.pods import Pod

@@ -7,8 +7,8 @@ from msgspec.structs import replace
 
 from dra_cases.faulty_worlds import FATAL, XID, rule_for, with_health, with_taints, without
 from dra_cases.gpu_clusters import gpu_resource, objects_of
+from dra_reports.status.fault_messages import fault_condition
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.status.fault_messages import fault_condition
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice

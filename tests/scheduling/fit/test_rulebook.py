@@ -7,10 +7,10 @@ import pytest
 
 from dra_builders.values import container, node, pod
 from dra_cases.turns import NOW, Play
-from dra_cli.reports.explain.explain_pod import explain_with_supply
-from dra_cli.reports.instance_type_tables import types_of
 from dra_loop.decide_pods import decide_pods
 from dra_loop.node_views import view_of
+from dra_reports.explain.explain_pod import explain_with_supply
+from dra_reports.listings.instance_type_tables import types_of
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import Refusal

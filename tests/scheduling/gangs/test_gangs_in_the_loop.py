@@ -10,11 +10,11 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_loop.loop import Loop
+from dra_reports.status.group_status import group_report
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.group_status import group_report
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus
 from dra_scheduling.model.crds.podgroups import PriorityClass

@@ -10,11 +10,11 @@ from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import NOW, VictimWorld
 from dra_loop.loop import Loop
+from dra_reports.status.group_status import group_report, pod_group_status
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings

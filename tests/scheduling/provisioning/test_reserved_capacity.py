@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from dra_cases.turns import NOW, Play
-from dra_cli.reports.explain.explain_pod import explain_with_supply
+from dra_reports.explain.explain_pod import explain_with_supply
 from dra_scheduling.disruption.simulate_scheduling import simulate_without
 from dra_scheduling.instancetypes import Expanded, expand
 from dra_scheduling.inventory.capacity_reservations import machines_in_use

@@ -5,8 +5,8 @@ import pytest
 from dra_cases.gpu_clusters import cluster_of, objects
 from dra_cases.restarted_worlds import RestartedWorld
 from dra_cases.victim_worlds import ReplacingWorld
+from dra_reports.status.jobs_within_quota import jobs_within_quota
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.jobs_within_quota import jobs_within_quota
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
 from dra_scheduling.queues.queue_order import ServingOrder
 

@@ -12,10 +12,10 @@ from dra_cases.foreign_site import ForeignSite
 from dra_cases.gpu_clusters import gpus
 from dra_histories.checker.events import QueueSet
 from dra_histories.manifests import DRIVER, GROUPS, manifest, queue_object
+from dra_reports.status.queue_positions import find_positions
+from dra_reports.status.queue_views import namespace_lines
 from dra_scheduling.cycle.recording.file_format import header_line, read_header
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.queue_positions import find_positions
-from dra_scheduling.cycle.status.queue_views import namespace_lines
 from dra_scheduling.jobs.opt_in_terms import OptInTerms
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PodGroup

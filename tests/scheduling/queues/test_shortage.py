@@ -6,10 +6,10 @@ from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json, merged
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_reports.status.jobs_within_quota import within_quota
+from dra_reports.status.quota_obstacles import quota_obstacles
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.jobs_within_quota import within_quota
-from dra_scheduling.cycle.status.quota_obstacles import quota_obstacles
 from dra_scheduling.model.eviction_causes import DETAILS, EvictionCause, EvictionDetail
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.quota_waits import QuotaWait, QuotaWaitCause

@@ -7,13 +7,13 @@ from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import merged
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_cli.reports.explain.explain_pod import explain_with_supply
-from dra_cli.reports.explain.shared_cache import ExplainCache
-from dra_cli.reports.explain.wait_summary import wait_summary
+from dra_reports.explain.explain_pod import explain_with_supply
+from dra_reports.explain.shared_cache import ExplainCache
+from dra_reports.explain.wait_summary import wait_summary
+from dra_reports.status.queue_positions import find_positions
+from dra_reports.status.wait_messages import wait_message
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.queue_positions import find_positions
-from dra_scheduling.cycle.status.wait_messages import wait_message
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.queues import Queue

@@ -15,8 +15,8 @@ from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_reports.status.wait_messages import wait_message
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.wait_messages import wait_message
 from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.victims.search.candidates import LIMIT_VICTIMS
 from dra_scheduling.wire import read

@@ -5,8 +5,8 @@ from dra_cli.emulation.loaded_manifests import FILE_SETTINGS
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.rolling_updates import rolling_updates
+from dra_reports.status.wait_messages import wait_message
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.status.wait_messages import wait_message
 from dra_scheduling.jobs.families.leader_worker_set import LWS_GROUP, LWS_NAME, LWS_SIZE, LWS_WORKER, REVISION
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.ids import ObjectKey

@@ -11,9 +11,9 @@ from dra_cases.gpu_clusters import gpu_resource, objects, objects_of
 from dra_cases.invariants import SPARE_NODE, assert_consistent, quiet_cycles
 from dra_cases.recount import assert_charges
 from dra_loop.loop import Loop
+from dra_reports.status.wait_messages import for_people
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
-from dra_scheduling.cycle.status.wait_messages import for_people
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.metadata.claim_releases import ClaimRelease

@@ -20,10 +20,10 @@ from dra_histories.checker.rest import SEARCHES
 from dra_histories.grouping import SimulatedGrouping
 from dra_histories.manifests import FAULT, FAULT_CONDITION
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
+from dra_reports.status.group_status import pod_group_status
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.group_status import pod_group_status
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
 from dra_scheduling.model.crds.podgroups import PodGroup
@@ -40,7 +40,7 @@ def _has_module(name: str) -> bool:
 
 
 # Older commits have no rule for their texts.
-HAS_WORDING = _has_module("dra_scheduling.cycle.status.wait_messages")
+HAS_WORDING = _has_module("dra_reports.status.wait_messages")
 if HAS_WORDING:
     from dra_histories.wording import check_decisions, check_text
 

@@ -2,7 +2,7 @@
 
 import re
 
-from dra_scheduling.cycle.status.wait_messages import for_people
+from dra_reports.status.wait_messages import for_people
 
 LONGEST = 250
 PRIVATE = re.compile(r"(?<![-\w])pg-|\d+ (search )?steps|\d{4}n\b")

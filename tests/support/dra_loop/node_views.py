@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from dra_cli.reports.explain.node_rows import NodeGroup, NodeView, _grouped, _NodeAsker
+from dra_reports.explain.node_rows import NodeGroup, NodeView, _grouped, _NodeAsker
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.pod_class import PodClass

@@ -4,7 +4,7 @@
 # A meaning may be followed by the sources of the keys below it, with `key=` for those of a deeper level.
 dra jobs:
   intro: It prints a list, with an entry for each row.
-  from: [commands.jobs.run:_item, commands.jobs.run:_line_fields, reports.queue_positions:position_fields]
+  from: [commands.jobs.run:_item, commands.jobs.run:_line_fields, dra_reports.listings.queue_positions:position_fields]
   keys:
     namespace, kind, name: The workload.
     state, queue, priority: Its state, its queue and its priority. The last two are null if there is none, or if you may not see it.
@@ -21,8 +21,8 @@ dra jobs:
 dra queues:
   intro: It prints a list, with an entry for each queue. If you may not list Queues, an entry has only `name`, `waiting`, `line` and `view`.
   from:
-    - reports.queue_tables:queue_record
-    - reports.queue_tables:AMOUNTS
+    - dra_reports.listings.queue_tables:queue_record
+    - dra_reports.listings.queue_tables:AMOUNTS
     - commands.queues.run:_listing
     - commands.queues.run:_without_queues
   keys:
@@ -31,29 +31,29 @@ dra queues:
     deserved, limit, fairShare: By resource, its quota, its limit and its fair share.
     allocated, allocatedNonPreemptible, requested: By resource, what it uses, the part of that which is not preemptible, and what it asks for.
     pastUsage: By resource, its past usage, if the fair share is based on time.
-    waiting: [Its waiting jobs., reports.queue_tables:waiting_records]
-    line: [The same in the order in which they are tried., commands.queues.run:_line_record, reports.queue_positions:position_fields]
+    waiting: [Its waiting jobs., dra_reports.listings.queue_tables:waiting_records]
+    line: [The same in the order in which they are tried., commands.queues.run:_line_record, dra_reports.listings.queue_positions:position_fields]
     withinQuota: ["Only while a job is [kept from its quota](messages.md#why-a-job-waits-within-its-quota).", dra_scheduling.queues.quota_waits:QuotaWait]
     problems: What is wrong with the Queue.
     view: Only if you may not list Queues, its entry in your namespace's QueueView.
 
 dra gangs:
   intro: It prints a list, with an entry for each PodGroup. A job without one is printed only if you name it.
-  from: [dra_scheduling.jobs.job:JobKey, reports.gang_tables:gang_record, commands.gangs.run:_item, reports.queue_positions:position_fields]
+  from: [dra_scheduling.jobs.job:JobKey, dra_reports.listings.gang_tables:gang_record, commands.gangs.run:_item, dra_reports.listings.queue_positions:position_fields]
   computed: [owner, queue, priority, placed, pending, status]
   keys:
     namespace, name, kind, owner, created: The group, the workload that owns it, and the time of its creation.
     queue, priority: Its queue and its priority.
     placed, pending: How many of its pods have a node, and how many wait.
     status, message: Its state in a word, and why.
-    tree: [The group and its subgroups., reports.gang_states:SubgroupState]
+    tree: [The group and its subgroups., dra_reports.listings.gang_states:SubgroupState]
     faults: The faults of its members' devices.
     firstPod: For a job without a PodGroup, its first pod.
     position, expectedStart, reservedNodes: As for `dra jobs`.
 
 dra devices:
   intro: It prints a list, with an entry for each published device, and one for all GPUs of a node's device plugin. With `--by`, it prints sums.
-  from: [commands.devices.run:FIELDS, commands.devices.run:_item, reports.device_census:DeviceCounts]
+  from: [commands.devices.run:FIELDS, commands.devices.run:_item, dra_reports.listings.device_census:DeviceCounts]
   keys:
     driver, pool, device, node: Where the device is. For a device plugin, `driver` is the extended resource.
     source: "`DevicePlugin` for the entry of a device plugin."
@@ -74,22 +74,22 @@ dra claims:
 
 dra nodeclaims:
   intro: It prints a list, with an entry for each NodeClaim.
-  from: [reports.nodeclaim_progress:NodeClaimProgress, commands.nodeclaims.run:_listing]
+  from: [dra_reports.listings.nodeclaim_progress:NodeClaimProgress, commands.nodeclaims.run:_listing]
   keys:
     nodeClaim, nodePool, node, zone, age: The NodeClaim, and where its node is.
     instanceType, instanceTypes: Its type once that is chosen, and among how many it may choose.
     phase, waitsFor, missingDrivers: How far it is, and what is still missing.
     disruption: Why it is being removed, has drifted or may be consolidated.
     pods: The pods that it is for.
-    fits: ["Only for a NodeClaim that you name. It says for each `pod` which `instanceTypes` take it, whether each is still `listed` in the NodeClaim, and has a `message`.", reports.nominated_pods:fate_in_plain_values]
+    fits: ["Only for a NodeClaim that you name. It says for each `pod` which `instanceTypes` take it, whether each is still `listed` in the NodeClaim, and has a `message`.", dra_reports.listings.nominated_pods:fate_in_plain_values]
 
 dra maintenance:
   intro: It prints a list, with an entry for each maintenance window.
-  from: [reports.maintenance_windows:WindowReport]
+  from: [dra_reports.listings.maintenance_windows:WindowReport]
   keys:
     at, until, closesAt, state: When the maintenance begins and ends, when the nodes close, and its state.
     nodes: Its nodes.
-    jobs: [The jobs that are not known to end before it., reports.maintenance_windows:RemainingJob]
+    jobs: [The jobs that are not known to end before it., dra_reports.listings.maintenance_windows:RemainingJob]
     problem: Why the annotations of these nodes cannot be read.
 
 dra usage:
@@ -144,15 +144,15 @@ dra simulate:
     bindRequests, nodeClaims: Lists of whole Kubernetes objects, new or changed.
     nominations: ["Each `pod` that waits for a `nodeClaim`, or for pods to leave a `node`.", commands.simulate.json_output:_nomination]
     pending: ["Each other `pod` that waits, with its `message` and [`reasons`](messages.md#why-a-pod-waits). A reason whose `nodes` is 0 is one of the pod itself, or of planned nodes.", reasons=commands.explain.json_output:reasons_in_plain_values]
-    evictions: ["The evicted pods. The `reason` is [one of the scheduler's](messages.md#why-a-pod-was-evicted), `DeviceTaint` for a `NoExecute` taint, `NodeRemoval` for a drain, or `WorkloadFailed`. Only a [preview](cli.md#previews) has the keys from `queue` on: `anyway` says whether the pod would go without the change too, and its `replacement` is `Runs` (on `newNode`), `Waits` or `Gone`.", reports.eviction_rows:eviction_record, commands.simulate.preview_output:_record]
+    evictions: ["The evicted pods. The `reason` is [one of the scheduler's](messages.md#why-a-pod-was-evicted), `DeviceTaint` for a `NoExecute` taint, `NodeRemoval` for a drain, or `WorkloadFailed`. Only a [preview](cli.md#previews) has the keys from `queue` on: `anyway` says whether the pod would go without the change too, and its `replacement` is `Runs` (on `newNode`), `Waits` or `Gone`.", dra_reports.listings.eviction_rows:eviction_record, commands.simulate.preview_output:_record]
     queues: The final queues, as `dra queues` prints them.
     devices: How many DRA devices there are.
     stats: The size of the simulation.
     podGroups: The final groups, as `dra gangs` prints them.
     devicePluginGPUs: How many GPUs of device plugins there are.
-    faults: [The pods on faulty devices or nodes., reports.fault_rows:fault_records]
-    volumes: ["The pods' volumes. The `state` is `Bound`, `ToBind` or `ToProvision`.", reports.volume_claims:VolumeRow]
-    victimSearches: ["Each search for victims. `spared` counts the other pods by the reason why they stay.", reports.eviction_rows:VictimChoice]
+    faults: [The pods on faulty devices or nodes., dra_reports.listings.fault_rows:fault_records]
+    volumes: ["The pods' volumes. The `state` is `Bound`, `ToBind` or `ToProvision`.", dra_reports.listings.volume_claims:VolumeRow]
+    victimSearches: ["Each search for victims. `spared` counts the other pods by the reason why they stay.", dra_reports.listings.eviction_rows:VictimChoice]
     withoutNodes: ["For `--without-node`, if each pod were created again and nobody else evicted: whether it is `possible`, the `moves`, the `stuck` pods, and the needed `nodeClaims` with their hourly `price`.", simulation.without_nodes:what_if_in_plain_values, moves=simulation.without_nodes:_move]
     preview: ["For a preview, whose end the other keys describe: the simulated `seconds`, the `replaced` objects, the changed fields of Queues, and the pods at which a drain is `blocked`.", commands.simulate.preview_output:preview_in_plain_values, queueChanges=simulation.preview.queue_changes:QueueChange, blocked=commands.simulate.preview_output:_blocked]
     explanation: For `--explain`, the keys of [`dra explain`](#dra-explain).
@@ -172,37 +172,37 @@ dra explain:
     workload, summary: Only for a workload, its name and how many of its pods wait.
     pods: Only for a workload, each `pod` and its `outcome`. For a service, `replica` says whether it is `safe` or `preemptible`.
     warnings: Only if there are any.
-    evictionRisk: ["Only if pods run: their `queue`, whether any is `preemptible`, whether it `borrows` from other queues, and that as `text`.", reports.job_list.eviction_risks:EvictionRisk]
+    evictionRisk: ["Only if pods run: their `queue`, whether any is `preemptible`, whether it `borrows` from other queues, and that as `text`.", dra_reports.listings.job_list.eviction_risks:EvictionRisk]
     evictionHistory: Only if there are any, the entries of its [EvictionRecord](record-fields.md#evictionrecord), the last one first. Those of a deleted workload of the same name have `ofEarlierWorkload`.
     pod, outcome: The pod that is explained, and its state.
     shard: In a cluster with shards, that of the pod.
     partial, condition: Only for a user of one namespace. `partial` is true, and `condition` has the `reason` and `message` that the scheduler wrote on the pod.
     devices: [What a bound pod has., commands.explain.json_output:_held]
-    wait: ["The short answer. Its `remedies` were tried. `details` and `queue` are for a user of one namespace.", reports.explain.wait_summary:WaitSummary, remedies=reports.explain.advice:Remedy]
+    wait: ["The short answer. Its `remedies` were tried. `details` and `queue` are for a user of one namespace.", dra_reports.explain.wait_summary:WaitSummary, remedies=dra_reports.explain.advice:Remedy]
     reasons: [What keeps the pod from every node., commands.explain.json_output:reasons_in_plain_values]
     remedies: Hints that were not tried.
-    line: ["Its position, except in a simulation. `start` is the expected start in words.", reports.explain.position_rows:PositionRow]
+    line: ["Its position, except in a simulation. `start` is the expected start in words.", dra_reports.explain.position_rows:PositionRow]
     ignored: Unreadable run times and checkpoints, and labels that name a missing PriorityClass.
-    job: ["Its job, or null.", reports.explain.job_rows:JobExplanation, gang=reports.explain.job_rows:GangVerdict]
+    job: ["Its job, or null.", dra_reports.explain.job_rows:JobExplanation, gang=dra_reports.explain.job_rows:GangVerdict]
     queues: Its queue with the ancestors, as `dra queues` prints them.
-    volumes: ["Its volumes. The `state` is `Bound`, `Unbound` or `Missing`.", reports.volume_claims:VolumeRow]
-    holds: [Room that is kept for it or from it., reports.explain.hold_rows:HoldRow]
-    domains: ["For affinity and spread, the pods by `open` and `closed` value.", reports.explain.domain_rows:TermDomains]
-    scores: ["The nodes that fit, the best first. `total` is null for `pack`, where lower is better.", reports.explain.score_rows:ScoreGroup]
+    volumes: ["Its volumes. The `state` is `Bound`, `Unbound` or `Missing`.", dra_reports.listings.volume_claims:VolumeRow]
+    holds: [Room that is kept for it or from it., dra_reports.explain.hold_rows:HoldRow]
+    domains: ["For affinity and spread, the pods by `open` and `closed` value.", dra_reports.explain.domain_rows:TermDomains]
+    scores: ["The nodes that fit, the best first. `total` is null for `pack`, where lower is better.", dra_reports.explain.score_rows:ScoreGroup]
     nodes: ["Each group of equivalent nodes. Its `requests` are described [below](#a-request-in-dra-explain).", commands.explain.json_output:_group, extendedResources=commands.explain.json_output:_served]
     nearestMiss: ["The `node` that comes closest, its `reasons`, and the `changes` that would let this pod alone fit; or null.", commands.explain.json_output:_miss]
-    supply: ["New nodes, or null: its `refusals`, the verdicts of `nodeClaims` and `instanceTypes`, and the `nearestMiss` with its `nodePool`, `instanceType` and `reasons`.", reports.instance_type_tables:supply_in_plain_values, instanceTypes=reports.instance_type_tables:group_in_plain_values]
-    newNode: ["Beside Karpenter, `who` brings the node (`dra-scheduler`, `Karpenter` or `nobody`), and `why`.", reports.explain.node_source:NodeSource]
+    supply: ["New nodes, or null: its `refusals`, the verdicts of `nodeClaims` and `instanceTypes`, and the `nearestMiss` with its `nodePool`, `instanceType` and `reasons`.", dra_reports.listings.instance_type_tables:supply_in_plain_values, instanceTypes=dra_reports.listings.instance_type_tables:group_in_plain_values]
+    newNode: ["Beside Karpenter, `who` brings the node (`dra-scheduler`, `Karpenter` or `nobody`), and `why`.", dra_reports.explain.node_source:NodeSource]
 
 A request in dra explain:
   intro: Each entry of `requests` says how many devices pass each test.
-  from: [reports.explain.request_counts:RequestCount, reports.explain.request_counts:request_in_plain_values]
+  from: [dra_reports.explain.request_counts:RequestCount, dra_reports.explain.request_counts:request_in_plain_values]
   nested: [place, called]
   keys:
     claim, request, deviceClass: The request.
     wanted: How many devices it asks for, or null for all.
     reachable, ofClass: The devices that the node can access, and those among them that are of the class.
-    selectors: ["Each selector of the request, with the devices that are `left` after it.", reports.explain.request_counts:Sieve]
+    selectors: ["Each selector of the request, with the devices that are `left` after it.", dra_reports.explain.request_counts:Sieve]
     lackingCapacity, needingFeature, tainted, taken, withoutRoom, withoutCounters, available: What becomes of the devices that the last selector leaves. They add up to its `left`.
     poolNotReady: Further matching devices in pools that are incomplete or invalid.
     missing: How many devices are lacking.

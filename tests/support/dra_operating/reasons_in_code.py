@@ -15,14 +15,18 @@ from types import ModuleType
 
 from dra_checkout import ROOT, project_files
 
-PACKAGES = ("scheduling/dra_scheduling", "binder/dra_binder", "operator/dra_operator")
+PACKAGES = ("scheduling/dra_scheduling", "scheduling/dra_reports", "binder/dra_binder", "operator/dra_operator")
 _NAME = re.compile(r"(dra-scheduler\.dev/)?[A-Z][A-Za-z]*[a-z][A-Za-z]*")
 
 
 @cache
 def modules() -> Mapping[str, ast.Module]:
     """Return the product's modules by their paths below the top folder, such as `dra_binder/plan.py`."""
-    paths = ((package, path) for package in PACKAGES for path in project_files(ROOT / package, "*.py"))
+    every = ((package, path) for package in PACKAGES for path in project_files(ROOT / package, "*.py"))
+    # What only `dra` shows is written nowhere.
+    paths = (
+        one for one in every if {"explain", "listings", "snapshots", "text"}.isdisjoint(one[1].relative_to(ROOT).parts)
+    )
     return {path.relative_to((ROOT / top).parent).as_posix(): ast.parse(path.read_text()) for top, path in paths}
 
 

@@ -24,13 +24,13 @@ from dra_cases.gpu_clusters import gpu_resource, objects, objects_of
 from dra_cases.restarted_worlds import MEMBER
 from dra_cases.victim_fleets import GPUS, full
 from dra_loop.loop import Loop
+from dra_reports.status.queue_positions import find_positions
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import DisruptionWrites, Event, WriteResult
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler import UNLIMITED, Scheduler
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.queue_positions import find_positions
 from dra_scheduling.disruption import MarkNodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings

@@ -17,11 +17,11 @@ from msgspec.structs import replace
 from dra_bench.reference_policies import NODE_GPUS
 from dra_bench.report import Table
 from dra_bench.weeks import HOUR, Week, objects_of, rare_retries, week_of
-from dra_cli.reports.eviction_rows import PodEviction
 from dra_cli.simulation.job_replay.played_jobs import PlayedJobs, _Job
 from dra_cli.simulation.job_replay.player import JobReplay
 from dra_cli.simulation.job_replay.result import run_seconds
 from dra_cli.simulation.job_tables.rows import JobRow
+from dra_reports.listings.eviction_rows import PodEviction
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.metadata.gpu_idle import IdleSpell, with_idle_spell

@@ -31,7 +31,7 @@ from dra_bench.reference_policies import POLICIES
 from dra_bench.report import Say, Table
 from dra_bench.start_estimates import Estimates
 from dra_bench.weeks import TRACE, Figures, Week, rows_of, week_of
-from dra_cli.terminal.problems import UnusableInputError
+from dra_reports.text.problems import UnusableInputError
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 

@@ -13,8 +13,8 @@ from dra_bench.report import Table
 from dra_bench.weeks import HOUR, JOBS, TRACE, Week, objects_of, rows_of, week_of
 from dra_cli.simulation.job_replay.player import JobReplay
 from dra_loop.replays import play
+from dra_reports.status.queue_positions import find_positions
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.cycle.status.queue_positions import find_positions
 from dra_scheduling.jobs.job import JobKey
 
 ROWS = (2201, 9401, 3898)

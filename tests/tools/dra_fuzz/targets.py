@@ -8,8 +8,8 @@ from fractions import Fraction
 from functools import partial
 
 from dra_cli.simulation.job_tables.read_table import read_job_table
-from dra_cli.terminal.problems import UnusableInputError
 from dra_fuzz.typed_calls import Choices
+from dra_reports.text.problems import UnusableInputError
 from kube_cel import (
     CelErrorKind,
     CompileError,

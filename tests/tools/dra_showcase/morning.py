@@ -8,17 +8,16 @@ from random import Random
 from msgspec.structs import replace
 
 from dra_cli.emulation.complete import complete
-from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.manifests.load import load_text
 from dra_cli.manifests.names_and_uids import with_uid
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider
+from dra_reports.status.fault_messages import fault_condition
+from dra_reports.status.group_status import group_report, pod_group_status
+from dra_reports.status.wait_messages import wait_message
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.nodes.autoscaler_demand import queue_reason
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.fault_messages import fault_condition
-from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
-from dra_scheduling.cycle.status.wait_messages import wait_message
 from dra_scheduling.model import pods
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.conditions import Condition
@@ -35,6 +34,7 @@ from dra_scheduling.nodeclaims import NodeSlices
 from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, REGISTERED
 from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
 from dra_scheduling.provisioning import is_in_flight
+from dra_scheduling.provisioning.instance_catalogue import Catalogue
 from dra_scheduling.queues.daily_hours import DAY, DailyMeter, ModelSample, date_of
 from dra_scheduling.queues.device_hours import DeviceTimeMeter
 from dra_scheduling.state.assignments import Assignment, Nominated, Waiting

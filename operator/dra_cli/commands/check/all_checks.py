@@ -28,9 +28,10 @@ from dra_cli.commands.check.topology_terms import TopologyChecks
 from dra_cli.commands.check.two_ways import stopped_plugin_remarks, two_way_remarks
 from dra_cli.commands.check.uncounted_resources import bounded_queues, uncounted_text
 from dra_cli.commands.check.unservable_claims import Fitting
-from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject, subject_of
+from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.api_validation.claim_fields import claim_faults
+from dra_reports.text.subjects import ManifestSubject, subject_of
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests

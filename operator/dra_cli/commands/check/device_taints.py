@@ -3,10 +3,11 @@
 from collections.abc import Iterable, Iterator
 
 from dra_cli.commands.check.findings import Remark, Remarks, warning
-from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject, subject_of
+from dra_cli.emulation.loaded_manifests import LoadedManifests
+from dra_reports.status.fault_messages import faults_text
+from dra_reports.text.subjects import ManifestSubject, subject_of
 from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.status.fault_messages import faults_text
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import DeviceID

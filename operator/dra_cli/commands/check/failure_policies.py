@@ -6,7 +6,7 @@ from contextlib import suppress
 from dra_cli.commands.check.findings import Remarks, warning
 from dra_cli.commands.check.podgroups import awaits_derived_group
 from dra_cli.emulation.workload_pods import Workload
-from dra_scheduling.cycle.status.partial_jobs import MissingGang, missing_gang
+from dra_reports.status.partial_jobs import MissingGang, missing_gang
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.pod_replacements import batch_job_of
 from dra_scheduling.jobs.remedies import CountedEvictions, counted_evictions, job_at_risk

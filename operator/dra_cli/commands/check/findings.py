@@ -5,8 +5,8 @@ from enum import StrEnum
 
 import msgspec
 
-from dra_cli.terminal.output import Block, counted, paragraph
-from dra_cli.terminal.problems import InputProblem
+from dra_reports.text.blocks import Block, counted, paragraph
+from dra_reports.text.problems import InputProblem
 
 
 class Severity(StrEnum):

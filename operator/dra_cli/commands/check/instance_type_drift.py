@@ -4,9 +4,9 @@ from collections.abc import Iterator, Mapping
 
 from dra_cli.commands.check.findings import Remarks, warning
 from dra_cli.emulation.loaded_manifests import LoadedManifests
-from dra_cli.reports import running_machines
-from dra_cli.reports.running_machines import MEMORY, DriverItem, RunningMachine, attribute_text, is_near
-from dra_cli.terminal.output import counted
+from dra_reports.listings import running_machines
+from dra_reports.listings.running_machines import MEMORY, DriverItem, RunningMachine, attribute_text, is_near
+from dra_reports.text.blocks import counted
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.requirements import ZONE_LABEL
 from dra_scheduling.basics.resources import CPU

@@ -8,8 +8,8 @@ from collections.abc import Collection, Iterable, Mapping
 from dra_cli.commands.check.findings import Remarks, warning
 from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.names_and_uids import annotations_of
-from dra_cli.manifests.scheduling_keys import FIELDS, PLACES, PREFIXES, meant_by
-from dra_cli.terminal.near_names import scheduler_hint
+from dra_reports.text.near_names import scheduler_hint
+from dra_reports.text.scheduling_keys import FIELDS, PLACES, PREFIXES, meant_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.families.built_in import DEPLOYMENT

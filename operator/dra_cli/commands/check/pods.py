@@ -5,7 +5,8 @@ from typing import NamedTuple
 
 from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.emulation.fraction_admission import ANNOTATIONS, FractionAdmission
-from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject, subject_of
+from dra_cli.emulation.loaded_manifests import LoadedManifests
+from dra_reports.text.subjects import ManifestSubject, subject_of
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names

@@ -15,8 +15,9 @@ from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.load import load
 from dra_cli.sources.published_settings import with_dumped_settings
 from dra_cli.sources.scheduler_flags import given_settings
-from dra_cli.terminal.output import Block, emit
-from dra_cli.terminal.problems import InputProblem, each_once, raise_if_any
+from dra_cli.terminal.output import emit
+from dra_reports.text.blocks import Block
+from dra_reports.text.problems import InputProblem, each_once, raise_if_any
 
 
 def run_check(arguments: argparse.Namespace) -> int:

@@ -1,7 +1,8 @@
 """PersistentVolumeClaims, PersistentVolumes, StorageClasses and capacities that cannot work together as written."""
 
 from dra_cli.commands.check.findings import Remark, Remarks, error, warning
-from dra_cli.emulation.loaded_manifests import LoadedManifests, subject_of
+from dra_cli.emulation.loaded_manifests import LoadedManifests
+from dra_reports.text.subjects import subject_of
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.crds.instancetypes import InstanceType

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from dra_cli.commands.check.findings import Remarks, warning
-from dra_cli.terminal.output import some_of
+from dra_reports.text.blocks import some_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.two_ways import REMEDY
 from dra_scheduling.model.pods import Node, Pod

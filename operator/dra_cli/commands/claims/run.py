@@ -5,12 +5,12 @@ from collections.abc import Sequence
 from typing import Any
 
 from dra_cli.commands.listings import Item, Listing, run_listing
-from dra_cli.reports.claim_report import ClaimReport, claim_report
-from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.sources.snapshots import ReadScope, Snapshot
-from dra_cli.terminal.kind_words import Named, means
-from dra_cli.terminal.near_names import unknown_name
-from dra_cli.terminal.output import Block, Table
+from dra_cli.sources.snapshots import CommandSnapshot, ReadScope
+from dra_reports.listings.claim_report import ClaimReport, claim_report
+from dra_reports.listings.nodeclaim_progress import age_text
+from dra_reports.text.blocks import Block, Table
+from dra_reports.text.kind_words import Named, means
+from dra_reports.text.near_names import unknown_name
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
@@ -27,7 +27,7 @@ def run_claims(arguments: argparse.Namespace) -> int:
     return run_listing(arguments, claim_listing, kinds, scope=ReadScope.NAMESPACE)
 
 
-def claim_listing(snapshot: Snapshot) -> Listing:
+def claim_listing(snapshot: CommandSnapshot) -> Listing:
     """Return the claims that the arguments select; named ones with their requests. Raises `UnusableInputError`."""
     is_detailed = bool(snapshot.arguments.name)
     claims = {str(claim.key): claim_report(claim) for claim in _selected(snapshot)}
@@ -41,7 +41,7 @@ def claim_listing(snapshot: Snapshot) -> Listing:
     return Listing(items, blocks_of)
 
 
-def _selected(snapshot: Snapshot) -> list[ResourceClaim]:
+def _selected(snapshot: CommandSnapshot) -> list[ResourceClaim]:
     arguments = snapshot.arguments
     claims = [
         claim

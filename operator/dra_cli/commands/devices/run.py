@@ -5,13 +5,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from dra_cli.commands.listings import Item, Listing, run_listing
-from dra_cli.reports.device_census import DRA, DeviceEntry, counts_of
-from dra_cli.reports.device_report import device_report
-from dra_cli.reports.fault_rows import fault_records, faults_table, faulty_node_blocks, node_faults
-from dra_cli.sources.snapshots import Snapshot
-from dra_cli.terminal.kind_words import bare_name
-from dra_cli.terminal.near_names import unknown_name
-from dra_cli.terminal.output import Block, Table
+from dra_cli.sources.snapshots import CommandSnapshot
+from dra_reports.listings.device_census import DRA, DeviceEntry, counts_of
+from dra_reports.listings.device_report import device_report
+from dra_reports.listings.fault_rows import fault_records, faults_table, faulty_node_blocks, node_faults
+from dra_reports.text.blocks import Block, Table
+from dra_reports.text.kind_words import bare_name
+from dra_reports.text.near_names import unknown_name
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.claims import ResourceClaim
@@ -55,7 +55,7 @@ def run_devices(arguments: argparse.Namespace) -> int:
     return run_listing(arguments, device_listing, (ResourceClaim, ResourceSlice), optional)
 
 
-def device_listing(snapshot: Snapshot) -> Listing:
+def device_listing(snapshot: CommandSnapshot) -> Listing:
     """Return the devices that the arguments select, or their sums. Raises `UnusableInputError`."""
     by, entries = snapshot.arguments.by, _selected(snapshot)
     if by in GROUPS:
@@ -89,7 +89,7 @@ def _item(entry: DeviceEntry, of_node: list[str]) -> Item:
     return {**{name: getattr(entry, name) for name in FIELDS}, "faults": faults, **notes}
 
 
-def _faults(snapshot: Snapshot, entries: Sequence[DeviceEntry]) -> list[Block]:
+def _faults(snapshot: CommandSnapshot, entries: Sequence[DeviceEntry]) -> list[Block]:
     """Return the faulty nodes of these devices, and the faulty pods there: a fault may name no published device."""
     pods, nodes = {pod for one in entries for pod in one.pods}, {one.node for one in entries}
     prefix = "" if snapshot.arguments.namespace is None else f"{snapshot.arguments.namespace}/"
@@ -98,7 +98,7 @@ def _faults(snapshot: Snapshot, entries: Sequence[DeviceEntry]) -> list[Block]:
     return [table, *faulty_node_blocks(snapshot.cluster, nodes)]
 
 
-def _selected(snapshot: Snapshot) -> list[DeviceEntry]:
+def _selected(snapshot: CommandSnapshot) -> list[DeviceEntry]:
     arguments, cluster = snapshot.arguments, snapshot.cluster
     nodes = device_report(snapshot).nodes.values()
     entries = sorted((one for node in nodes for one in node.entries), key=lambda one: one[:4])

@@ -8,10 +8,10 @@ from dra_cli.commands.doctor.opt_in_checks import awaits_scheduler
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.opt_in_policy import POLICIES, terms_in_force
-from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.settings import Role
+from dra_reports.text.blocks import some_of
 from dra_scheduling.jobs.opt_in_terms import TENANT_LABEL
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.crds.queues import Queue

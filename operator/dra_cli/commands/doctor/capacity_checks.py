@@ -11,7 +11,7 @@ from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.shard_checks import shards_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
-from dra_cli.terminal.output import some_of
+from dra_reports.text.blocks import some_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.queues import Queue

@@ -11,7 +11,6 @@ from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.live_cluster import LiveCluster
-from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, MissingError
 from dra_operator.api.cluster_api_kinds import CORE_VERSION, ClonedKind, cloned_version, collection_in
@@ -19,6 +18,7 @@ from dra_operator.api_resources import INSTANCE_TYPES
 from dra_operator.roles.cluster_api import machine_deployments
 from dra_operator.roles.cluster_api.machine_deployments import MachinePattern, Templates, UnusablePatternError
 from dra_operator.settings import Role, Settings
+from dra_reports.text.blocks import some_of
 from dra_scheduling.model.crds.instancetypes import InstanceOffering, InstanceType
 from dra_scheduling.nodeclaims.conditions import UNREGISTERED_TAINT
 from dra_scheduling.wire import InvalidObjectError, read_as

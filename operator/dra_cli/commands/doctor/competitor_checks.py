@@ -9,10 +9,10 @@ from dra_cli.manifests.shipped_files import other_owner
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation, is_ours
 from dra_cli.sources.leases import live_holder
-from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
 from dra_operator.api_resources import NODE_CLAIMS
 from dra_operator.settings import Role
+from dra_reports.text.blocks import some_of
 from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME
 
 KAI_IMAGE = re.compile(r"kai-scheduler/(scheduler|binder|podgrouper|operator|(queue|podgroup)controller)([:@]|$)")

@@ -9,12 +9,12 @@ from dra_cli.manifests.shipped_files import OWNER_NAMES, crd_files, other_owner
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.helm_releases import TAKE_OWNERSHIP, release_of
 from dra_cli.sources.installation import Installation
-from dra_cli.terminal.output import SHOWN, some_of
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.api.discovery import in_unknown_versions, missing_kinds, optional
 from dra_operator.api_resources import BIND_REQUESTS, DAILY_USAGES, OPTIONAL, QUEUE_VIEWS, WatchedKinds
 from dra_operator.settings import Role
+from dra_reports.text.blocks import SHOWN, some_of
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.unknown_fields import field_text, is_preference, unknown_fields_in
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate

@@ -8,12 +8,12 @@ from dra_cli.commands.check.resource_slices import sharing_traps
 from dra_cli.commands.check.two_ways import ONE_WAY, announcers
 from dra_cli.commands.check.uncounted_resources import uncounted_text
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.reports.fault_rows import fault_records
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.scheduler_flags import written_gpu
-from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role
+from dra_reports.listings.fault_rows import fault_records
+from dra_reports.text.blocks import counted, some_of
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.charges.gpu_setting import gpu_named

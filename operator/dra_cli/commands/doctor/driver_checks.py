@@ -5,9 +5,9 @@ from http import HTTPStatus
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.sources.examined_cluster import ExaminedCluster
-from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
+from dra_reports.text.blocks import some_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead
 from dra_scheduling.model.ids import ObjectKey

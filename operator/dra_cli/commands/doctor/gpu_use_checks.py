@@ -9,11 +9,11 @@ from dra_access.gpu_use.idle_spells import NO_SERIES, GpuActivity, PodGpuUse, re
 from dra_access.gpu_use.prometheus import DEFAULT_QUERY, PROFILED_QUERY, PrometheusError, PrometheusServer
 from dra_cli.commands.doctor.device_checks import counted_gpu
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.reports.job_list.idle_runs import NO_DATA_ADVICE
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.idle_runs import NO_DATA_ADVICE
 from dra_cli.sources.installation import Installation
-from dra_cli.terminal.output import counted
 from dra_operator.settings import Role
+from dra_reports.text.blocks import counted
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.queues import Queue

@@ -12,8 +12,8 @@ from dra_cli.commands.doctor.server_checks import EXTENDED_RESOURCE, may_lack_ga
 from dra_cli.commands.doctor.shard_checks import shards_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
-from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role
+from dra_reports.text.blocks import counted, some_of
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.cluster import Cluster

@@ -9,9 +9,9 @@ from dra_cli.commands.doctor.driver_checks import gpu_operator_policies, of_driv
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation, is_ours, variables_of
 from dra_cli.sources.leases import live_holder
-from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
 from dra_operator.settings import Role
+from dra_reports.text.blocks import some_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.karpenter_initialization import awaited_resources
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL

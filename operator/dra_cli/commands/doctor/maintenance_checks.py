@@ -1,11 +1,11 @@
 """Nodes that need repair, and those whose maintenance is ignored because an annotation cannot be read."""
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.reports.maintenance_windows import invalid_windows
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
-from dra_cli.terminal.output import some_of
 from dra_operator.settings import Role
+from dra_reports.listings.maintenance_windows import invalid_windows
+from dra_reports.text.blocks import some_of
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.node_faults import FaultMarks, mark_text
 from dra_scheduling.model.pods import Node

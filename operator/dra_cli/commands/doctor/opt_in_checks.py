@@ -6,8 +6,8 @@ from dra_cli.commands.install.target_cluster import serves_mutating_policies
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.opt_in_policy import GUESTS_POLICY, OPT_IN_POLICY, POLICIES, setting_for, terms_in_force
-from dra_cli.terminal.output import some_of
 from dra_operator.settings import Role
+from dra_reports.text.blocks import some_of
 from dra_scheduling.jobs.opt_in import OPTED_IN_ANNOTATION, OptIn
 from dra_scheduling.jobs.opt_in_terms import OptInTerms, opt_in_terms_of
 from dra_scheduling.jobs.system_pods import SYSTEM_NAMESPACE

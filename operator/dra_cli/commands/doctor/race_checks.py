@@ -8,12 +8,12 @@ from msgspec.structs import replace
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.opt_in_checks import READINESS_REMEDY, awaits_scheduler
 from dra_cli.commands.install.target_cluster import serves_mutating_policies
-from dra_cli.reports.explain.own_changes import NOT_TO_TOLERATE
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.opt_in_policy import terms_in_force
-from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role
+from dra_reports.explain.own_changes import NOT_TO_TOLERATE
+from dra_reports.text.blocks import counted, some_of
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names

@@ -8,11 +8,11 @@ from dra_cli.commands.install.run import documents_of
 from dra_cli.manifests.shipped_files import INSTALLED, OPERATOR
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation, OperatorDeployment
-from dra_cli.terminal.output import some_of
 from dra_kube.resources import Resource
 from dra_operator.api.discovery import optional
 from dra_operator.api.permissions import Permission, denied, needed
 from dra_operator.api_resources import WATCHED
+from dra_reports.text.blocks import some_of
 
 CREATE_CRDS = Permission(verb="create", group="apiextensions.k8s.io", resource="customresourcedefinitions")
 

@@ -39,10 +39,11 @@ from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.sources.prometheus_flags import prometheus_of
 from dra_cli.sources.published_settings import published_in, with_published
 from dra_cli.sources.scheduler_flags import given_settings
-from dra_cli.terminal.output import Block, Table, counted, emit
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.terminal.output import emit
 from dra_kube.errors import ApiError
 from dra_operator.settings import Role
+from dra_reports.text.blocks import Block, Table, counted
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.model.crds.device_usage import RECORD_NAME, DeviceUsage
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.settings.setting import SettingsError

@@ -9,9 +9,9 @@ from dra_cli.commands.doctor.leader_checks import leading_shards
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.leases import live_holder
-from dra_cli.terminal.output import counted, some_of
 from dra_operator.api.lease_terms import lease_name
 from dra_operator.settings import Role
+from dra_reports.text.blocks import counted, some_of
 from dra_scheduling.jobs.remedies import QueueInOtherShard
 from dra_scheduling.jobs.shard_scope import ShardScope, SpeakingObject, group_of
 from dra_scheduling.model.crds.bindrequests import BindRequest

@@ -5,14 +5,13 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.leader_checks import leading_shards
-from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.reports.job_list.stalled_pods import outage_text
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.installation import Installation
 from dra_cli.sources.leases import has_scheduler
-from dra_cli.sources.written_state import written_reason
-from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role, Settings
+from dra_reports.listings.job_list.stalled_pods import outage_text
+from dra_reports.snapshots.written_state import written_reason
+from dra_reports.text.blocks import counted, some_of
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
@@ -26,6 +25,7 @@ from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.nodeclaims import NodeClaimSituation, NodeSlices
 from dra_scheduling.nodeclaims.current_wait import overdue_wait
 from dra_scheduling.nodeclaims.launch_failures import in_offerings
+from dra_scheduling.provisioning.instance_catalogue import Catalogue
 from dra_scheduling.provisioning.offering_backoff import DEEDS
 from dra_scheduling.state.unstarted_pods import start_deadline
 from dra_scheduling.waits import OVERDUE_SECONDS, WaitKind

@@ -16,9 +16,9 @@ from dra_cli.sources.installation import Installation
 from dra_cli.sources.live_workloads import workloads_in
 from dra_cli.sources.opt_in_policy import POLICIES, terms_in_force
 from dra_cli.sources.published_settings import published_in
-from dra_cli.terminal.output import some_of
 from dra_operator.api_resources import BIND_REQUESTS
 from dra_operator.settings import Role
+from dra_reports.text.blocks import some_of
 from dra_scheduling import __version__
 from dra_scheduling.jobs.opt_in_terms import DEFAULT_OPT_IN
 from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DeviceUsage

@@ -6,9 +6,9 @@ import sys
 
 from dra_cli.commands.command import DONE
 from dra_cli.manifests.load import DUMPED_AT, SERVER_VERSION
-from dra_cli.sources.snapshots import DUMPED_KINDS, Snapshot, snapshots
+from dra_cli.sources.snapshots import DUMPED_KINDS, CommandSnapshot, snapshots
 from dra_cli.terminal.kubectl_yaml import write_yaml
-from dra_cli.terminal.problems import raise_if_any
+from dra_reports.text.problems import raise_if_any
 from dra_scheduling import __version__
 from dra_scheduling.model.metadata.format_versions import DUMP_VERSION, FORMAT_VERSION
 from dra_scheduling.model.pods import Pod
@@ -44,7 +44,7 @@ def run_dump(arguments: argparse.Namespace) -> int:
     return DONE
 
 
-def _of_its_nodes(snapshot: Snapshot) -> list[KubernetesObject]:
+def _of_its_nodes(snapshot: CommandSnapshot) -> list[KubernetesObject]:
     """Return the objects without the pools of other shards' nodes. A pod of this shard may still hold devices there."""
     if snapshot.shard is None:
         return snapshot.objects

@@ -11,26 +11,26 @@ from dra_cli.commands.explain.json_output import explanation_as_json
 from dra_cli.commands.explain.text_output import detail_blocks, explanation_blocks, pod_title, summary_block
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.commands.scheduler_absence import scheduler_absence
-from dra_cli.emulation.ignored_input import left_to_others
-from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.manifests.names_and_uids import pod_called
-from dra_cli.reports.explain.explain_pod import Explanation, explain, explain_with_supply, most_telling, state_text
-from dra_cli.reports.explain.job_rows import replica_safety
-from dra_cli.reports.explain.position_rows import ignored_times, published_position_row
-from dra_cli.reports.explain.recorded_evictions import eviction_text, history_around, history_of
-from dra_cli.reports.explain.shared_cache import explain_cache
-from dra_cli.reports.explain.wait_summary import summary_in, warnings_about, without_scheduler
-from dra_cli.reports.explain.workload_pods import WorkloadIndex
-from dra_cli.reports.job_list.eviction_risks import eviction_risk
-from dra_cli.reports.job_list.returning_jobs import returning_jobs
-from dra_cli.reports.job_list.stalled_pods import stall_text
-from dra_cli.reports.queue_tables import first_of
-from dra_cli.sources.shard_filter import SHOWN_SHARDS
-from dra_cli.sources.snapshots import ReadScope, Snapshot
-from dra_cli.sources.written_state import written_reason
-from dra_cli.terminal.kind_words import means
-from dra_cli.terminal.output import Block, Table, counted
-from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_cli.sources.shard_notes import SHOWN_SHARDS
+from dra_cli.sources.snapshots import CommandSnapshot, ReadScope
+from dra_reports.explain.explain_pod import Explanation, explain, explain_with_supply, most_telling, state_text
+from dra_reports.explain.job_rows import replica_safety
+from dra_reports.explain.position_rows import ignored_times, published_position_row
+from dra_reports.explain.recorded_evictions import eviction_text, history_around, history_of
+from dra_reports.explain.shared_cache import explain_cache
+from dra_reports.explain.wait_summary import summary_in, warnings_about, without_scheduler
+from dra_reports.explain.workload_pods import WorkloadIndex
+from dra_reports.listings.gang_states import left_to_others
+from dra_reports.listings.job_list.eviction_risks import eviction_risk
+from dra_reports.listings.job_list.returning_jobs import returning_jobs
+from dra_reports.listings.job_list.stalled_pods import stall_text
+from dra_reports.listings.queue_tables import first_of
+from dra_reports.snapshots.written_state import written_reason
+from dra_reports.text.blocks import Block, Table, counted
+from dra_reports.text.kind_words import means
+from dra_reports.text.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_reports.text.subjects import ManifestSubject, subject_of
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
@@ -80,7 +80,7 @@ def run_explain(arguments: argparse.Namespace) -> int:
     return run_listing(arguments, _listing, (Pod,), scope=ReadScope.PERMITTED, finds_shard=True)
 
 
-def _listing(snapshot: Snapshot) -> Listing:
+def _listing(snapshot: CommandSnapshot) -> Listing:
     raise_if_any(snapshot.problems)
     arguments = snapshot.arguments
     own, _, name = arguments.name.rpartition("/")
@@ -101,13 +101,13 @@ def _listing(snapshot: Snapshot) -> Listing:
     return _with_history(snapshot, gone, _History(history))._replace(failure=failure)
 
 
-def _exists(snapshot: Snapshot, name: str, namespace: str | None) -> bool:
+def _exists(snapshot: CommandSnapshot, name: str, namespace: str | None) -> bool:
     """Whether the name was refused for being in several namespaces, or for the selector."""
     subjects = (one for one in map(subject_of, snapshot.objects) if means(snapshot.arguments.what, one.kind))
     return any(one.key.name == name and namespace in {None, one.key.namespace} for one in subjects)
 
 
-def _with_history(snapshot: Snapshot, listing: Listing, past: _History) -> Listing:
+def _with_history(snapshot: CommandSnapshot, listing: Listing, past: _History) -> Listing:
     if not (history := past.evictions):
         return listing
     ((name, item),) = listing.items.items()
@@ -119,7 +119,7 @@ def _with_history(snapshot: Snapshot, listing: Listing, past: _History) -> Listi
     return _single(name, {**item, "evictionHistory": records}, [*listing.blocks, *lines])
 
 
-def _of_existing(snapshot: Snapshot, name: str, namespace: str | None) -> tuple[Listing, _History]:
+def _of_existing(snapshot: CommandSnapshot, name: str, namespace: str | None) -> tuple[Listing, _History]:
     """Return the present state of what was asked about, and its evictions. Raises `UnusableInputError`."""
     arguments, cluster = snapshot.arguments, snapshot.cluster
     if not means(arguments.what, "Pod"):
@@ -148,7 +148,7 @@ def _of_existing(snapshot: Snapshot, name: str, namespace: str | None) -> tuple[
     return _single(f"Pod {pod.key}", *_explained(snapshot, pod)), _history_around(snapshot, pod)
 
 
-def _history_around(snapshot: Snapshot, pod: Pod) -> _History:
+def _history_around(snapshot: CommandSnapshot, pod: Pod) -> _History:
     if not (evictions := history_around(snapshot, pod)):
         return _History()
     workload = workload_of(pod, lambda kind, key: snapshot.by_key(kind).get(key))
@@ -156,7 +156,7 @@ def _history_around(snapshot: Snapshot, pod: Pod) -> _History:
     return _History(evictions, workload.kind, WorkloadIndex(snapshot, snapshot.cluster).created(subject))
 
 
-def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Pod], why_none: str) -> Listing:
+def _of_pods(snapshot: CommandSnapshot, cluster: Cluster, title: str, pods: Sequence[Pod], why_none: str) -> Listing:
     """Return the pods by state, and the explanation of the one that says most about why they wait."""
     states = {pod.key: "pending" if cluster.is_pending(pod) else state_text(cluster, pod) for pod in pods}
     # Pods of other namespaces may use the quota too.
@@ -187,14 +187,14 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
     return _single(title, {**item, **explanation, **keys}, [*blocks, *lines])
 
 
-def _risk(snapshot: Snapshot, pods: Sequence[Pod]) -> tuple[Item, list[str]]:
+def _risk(snapshot: CommandSnapshot, pods: Sequence[Pod]) -> tuple[Item, list[str]]:
     if (risk := eviction_risk(snapshot, pods)) is None:
         return {}, []
     is_stalled = all(stall_text(snapshot.cluster, pod) for pod in pods if pod.spec.node_name and not pod.is_finished)
     return {"evictionRisk": write_value(risk)}, [risk.sentence("Is bound") if is_stalled else str(risk)]
 
 
-def _threats(snapshot: Snapshot, pods: Sequence[Pod]) -> tuple[Item, list[str]]:
+def _threats(snapshot: CommandSnapshot, pods: Sequence[Pod]) -> tuple[Item, list[str]]:
     """Return what threatens the jobs of pods that do not wait, for JSON and as lines."""
     cluster, (keys, lines) = snapshot.cluster, _risk(snapshot, pods)
     of_jobs = {cluster.jobs.job_of(pod).key: pod for pod in pods}.values()
@@ -211,7 +211,7 @@ def _pods_text(cluster: Cluster, pods: Sequence[Pod]) -> str:
     return "; ".join(filter(None, clauses))
 
 
-def _why_no_pods(snapshot: Snapshot, subject: ManifestSubject) -> str:
+def _why_no_pods(snapshot: CommandSnapshot, subject: ManifestSubject) -> str:
     jobs = (subject_of(job) for job in snapshot.of(BatchJob) if job.spec.suspend)
     others = (ManifestSubject(one.kind, one.key) for one in snapshot.workloads if one.is_suspended)
     if subject in {*jobs, *others}:
@@ -219,7 +219,7 @@ def _why_no_pods(snapshot: Snapshot, subject: ManifestSubject) -> str:
     return ". Its status and events say why its controller creates none (kubectl describe)"
 
 
-def _explained(snapshot: Snapshot, pod: Pod, workload: _Workload | None = None) -> tuple[Item, list[Block]]:
+def _explained(snapshot: CommandSnapshot, pod: Pod, workload: _Workload | None = None) -> tuple[Item, list[Block]]:
     if snapshot.is_partial:
         return _as_written(snapshot, pod, workload)
     if not snapshot.unchosen_shards:
@@ -239,13 +239,13 @@ def _explained(snapshot: Snapshot, pod: Pod, workload: _Workload | None = None) 
     return {**item, "shard": name}, [*blocks, note]
 
 
-def _with_verdicts(snapshot: Snapshot, pod: Pod, workload: _Workload | None) -> tuple[Item, list[Block]]:
+def _with_verdicts(snapshot: CommandSnapshot, pod: Pod, workload: _Workload | None) -> tuple[Item, list[Block]]:
     cluster = snapshot.cluster
     found = explain_with_supply(cluster, pod, snapshot.now, snapshot.settings.eviction, explain_cache(snapshot))
     return _shown(snapshot, replace(found, ignored=ignored_times(snapshot, cluster, pod, found.line)), workload)
 
 
-def _as_written(snapshot: Snapshot, pod: Pod, workload: _Workload | None) -> tuple[Item, list[Block]]:
+def _as_written(snapshot: CommandSnapshot, pod: Pod, workload: _Workload | None) -> tuple[Item, list[Block]]:
     """Return what the scheduler wrote on the pod, for a user who may not read what it decided from."""
     cluster = snapshot.cluster
     is_pending = cluster.is_pending(pod)
@@ -261,7 +261,7 @@ def _as_written(snapshot: Snapshot, pod: Pod, workload: _Workload | None) -> tup
     return {**item, "partial": True, "condition": condition}, blocks
 
 
-def _shown(snapshot: Snapshot, found: Explanation, workload: _Workload | None) -> tuple[Item, list[Block]]:
+def _shown(snapshot: CommandSnapshot, found: Explanation, workload: _Workload | None) -> tuple[Item, list[Block]]:
     """Return the summary of a pending pod, with its tables only for `-o wide`; of any other pod the tables."""
     cluster = snapshot.cluster
     if not cluster.is_pending(found.pod):

@@ -4,18 +4,18 @@ from collections.abc import Callable, Iterator
 
 from msgspec.structs import replace
 
-from dra_cli.reports.explain.domain_rows import domains_table
-from dra_cli.reports.explain.explain_pod import Explanation
-from dra_cli.reports.explain.held_devices import held_table
-from dra_cli.reports.explain.hold_rows import holds_table
-from dra_cli.reports.explain.job_rows import job_blocks
-from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, group_title
-from dra_cli.reports.explain.request_counts import COUNT_HEADERS, RequestCount, count_cells, wording_below
-from dra_cli.reports.explain.score_rows import score_blocks
-from dra_cli.reports.explain.wait_summary import WaitSummary
-from dra_cli.reports.instance_type_tables import reasons_text, supply_blocks
-from dra_cli.reports.volume_claims import volumes_table
-from dra_cli.terminal.output import Block, Paragraph, Table, paragraph
+from dra_reports.explain.domain_rows import domains_table
+from dra_reports.explain.explain_pod import Explanation
+from dra_reports.explain.held_devices import held_table
+from dra_reports.explain.hold_rows import holds_table
+from dra_reports.explain.job_rows import job_blocks
+from dra_reports.explain.node_rows import NodeGroup, ResourceServer, group_title
+from dra_reports.explain.request_counts import COUNT_HEADERS, RequestCount, count_cells, wording_below
+from dra_reports.explain.score_rows import score_blocks
+from dra_reports.explain.wait_summary import WaitSummary
+from dra_reports.listings.instance_type_tables import reasons_text, supply_blocks
+from dra_reports.listings.volume_claims import volumes_table
+from dra_reports.text.blocks import Block, Paragraph, Table, paragraph
 from dra_scheduling.basics.refusals import one_line
 from dra_scheduling.basics.resources import amount_text
 

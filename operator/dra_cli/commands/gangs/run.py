@@ -9,25 +9,32 @@ from msgspec.structs import replace
 
 from dra_cli.commands.listings import Listing, run_listing
 from dra_cli.emulation.ignored_input import other_schedulers
-from dra_cli.reports.explain.workload_pods import job_selection
-from dra_cli.reports.fault_rows import faults_table, faulty_node_blocks
-from dra_cli.reports.gang_states import SHOWN, GangState, as_seen, gang_states, state_of_pods
-from dra_cli.reports.gang_tables import HEADERS, GangRecord, gang_record, gang_tables, subgroup_table
-from dra_cli.reports.job_summaries import job_summaries
-from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE, not_shown, position_columns, position_fields, positions_of
-from dra_cli.reports.queue_tables import first_of
-from dra_cli.sources.snapshots import ReadScope, Snapshot
-from dra_cli.sources.written_state import has_queues
-from dra_cli.terminal.kind_words import Named
-from dra_cli.terminal.near_names import unknown_name
-from dra_cli.terminal.output import Block, Table, chosen_format
+from dra_cli.sources.job_selection import job_selection
+from dra_cli.sources.snapshots import CommandSnapshot, ReadScope
+from dra_cli.terminal.output import chosen_format
+from dra_reports.listings.fault_rows import faults_table, faulty_node_blocks
+from dra_reports.listings.gang_states import SHOWN, GangState, as_seen, gang_states, state_of_pods
+from dra_reports.listings.gang_tables import HEADERS, GangRecord, gang_record, gang_tables, subgroup_table
+from dra_reports.listings.job_summaries import job_summaries
+from dra_reports.listings.nodeclaim_progress import age_text
+from dra_reports.listings.queue_positions import (
+    SHOWN_PER_QUEUE,
+    not_shown,
+    position_columns,
+    position_fields,
+    positions_of,
+)
+from dra_reports.listings.queue_tables import first_of
+from dra_reports.snapshots.written_state import has_queues
+from dra_reports.status.fault_messages import NOT_HEALTHY, TAINTED
+from dra_reports.status.group_status import PENDING
+from dra_reports.status.queue_positions import QueuePositions
+from dra_reports.text.blocks import Block, Table
+from dra_reports.text.kind_words import Named
+from dra_reports.text.near_names import unknown_name
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.status.fault_messages import NOT_HEALTHY, TAINTED
-from dra_scheduling.cycle.status.group_status import PENDING
-from dra_scheduling.cycle.status.queue_positions import QueuePositions
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import PodGroup, QueuePosition
 from dra_scheduling.model.pods import Pod
@@ -49,7 +56,7 @@ def run_gangs(arguments: argparse.Namespace) -> int:
     return run_listing(arguments, _listing, (Pod, PodGroup), scope=ReadScope.PERMITTED)
 
 
-def _listing(snapshot: Snapshot) -> Listing:
+def _listing(snapshot: CommandSnapshot) -> Listing:
     arguments, cluster = snapshot.arguments, snapshot.cluster
     line, named = positions_of(snapshot), Named(arguments.name)
     groups = {one.key: _Listed(as_seen(snapshot, one), line.places.get(one.key)) for one in gang_states(cluster, {})}
@@ -83,7 +90,7 @@ def _listing(snapshot: Snapshot) -> Listing:
 
 
 def _other_jobs(
-    snapshot: Snapshot, line: QueuePositions, groups: Container[JobKey]
+    snapshot: CommandSnapshot, line: QueuePositions, groups: Container[JobKey]
 ) -> Iterator[tuple[JobKey, _Listed]]:
     """Yield the waiting jobs that have no PodGroup."""
     for key, one in line.jobs.items():
@@ -99,7 +106,7 @@ def _item(cluster: Cluster, one: _Listed) -> GangRecord:
     return record | ({"firstPod": one.first_pod} if one.first_pod else {}) | position_fields(one.place)
 
 
-def _gang_tables(gangs: Sequence[_Listed], snapshot: Snapshot) -> tuple[Table, Table]:
+def _gang_tables(gangs: Sequence[_Listed], snapshot: CommandSnapshot) -> tuple[Table, Table]:
     """Return the groups and their reasons. Without `-o wide` they fit a terminal: fewer columns, and short texts."""
     now, is_wide = snapshot.now, snapshot.arguments.output == "wide"
     causes = {} if is_wide else job_summaries(snapshot).waiting
@@ -116,7 +123,7 @@ def _gang_tables(gangs: Sequence[_Listed], snapshot: Snapshot) -> tuple[Table, T
     return Table(headers=tuple(headers[number] for number in shown), rows=narrowed), reasons
 
 
-def _other_blocks(waiting: Sequence[_Listed], snapshot: Snapshot) -> list[Block]:
+def _other_blocks(waiting: Sequence[_Listed], snapshot: CommandSnapshot) -> list[Block]:
     """Return the table of waiting jobs without a PodGroup: the front of each queue, or with `-o wide` all."""
     most, now = None if snapshot.arguments.output == "wide" else SHOWN_PER_QUEUE, snapshot.now
     by_queue = grouped_by(waiting, lambda one: one.state.queue if has_queues(snapshot) else "")

@@ -12,12 +12,13 @@ from dra_access.gpu_use.idle_spells import GpuActivity, PodGpuUse, read_use
 from dra_access.gpu_use.prometheus import PrometheusError
 from dra_cli.commands.command import DONE
 from dra_cli.commands.idle.flags import COLUMNS
-from dra_cli.reports.job_list.idle_runs import BATCH_JOB, LONGEST_GAP, NO_DATA_ADVICE, IdleRun, idle_runs
+from dra_cli.sources.idle_runs import BATCH_JOB, LONGEST_GAP, NO_DATA_ADVICE, IdleRun, idle_runs
 from dra_cli.sources.prometheus_flags import prometheus_of
 from dra_cli.sources.snapshots import ReadScope, snapshots, time_now
-from dra_cli.terminal.escaping import escaped
-from dra_cli.terminal.output import Block, Table, chosen_format, counted, emit, some_of, span_text, write_csv
-from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_cli.terminal.output import chosen_format, emit, write_csv
+from dra_reports.text.blocks import Block, Table, counted, some_of, span_text
+from dra_reports.text.control_characters import escaped
+from dra_reports.text.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.claims import ResourceClaim

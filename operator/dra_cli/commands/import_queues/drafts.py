@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from math import inf
 
 from dra_cli.simulation.job_replay.kueue_terms import FlavorQuota
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.device_measure import counts_for
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU

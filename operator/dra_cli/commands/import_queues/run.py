@@ -15,7 +15,7 @@ from dra_cli.manifests.names_and_uids import metadata_of
 from dra_cli.sources.published_settings import with_dumped_settings
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.kubectl_yaml import write_yaml
-from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_reports.text.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT, gpu_named
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBILITY_LABEL, PREEMPTIBLE
 from dra_scheduling.model.crds.queues import DeviceQuota, Queue, QueueResource, is_omitted

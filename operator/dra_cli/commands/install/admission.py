@@ -7,9 +7,9 @@ from dra_cli.commands.install.flags import POLICY_FLAGS
 from dra_cli.commands.install.target_cluster import MUTATING_POLICY, TargetCluster, note
 from dra_cli.manifests.shipped_files import FRACTIONS
 from dra_cli.sources.opt_in_policy import DEFAULT_OPTIONS, GUESTS_POLICY, OPT_IN_POLICY, compact_json, set_variables
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
 from dra_operator.settings import Settings
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.jobs.opt_in_terms import OptInTerms, opt_in_terms_of
 from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME
 from dra_scheduling.queues.queue_access import ALL_QUEUES

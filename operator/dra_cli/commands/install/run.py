@@ -16,11 +16,11 @@ from dra_cli.commands.install.scheduler_names import set_scheduler_names
 from dra_cli.commands.install.target_cluster import COMPONENT, NETWORK_POLICY, examine_target, note, unasked_target
 from dra_cli.manifests.shipped_files import OPERATOR, OWNER_NAMES, crd_files, owner_of, samples
 from dra_cli.sources.opt_in_policy import set_variables
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
 from dra_operator.api.permissions import needed
 from dra_operator.api_resources import BY_KIND
 from dra_operator.settings import DEFAULT_NAMESPACE, Settings, unknown_variables
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling import __version__
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.settings.setting import SettingsError

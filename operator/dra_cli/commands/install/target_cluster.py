@@ -13,9 +13,9 @@ from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.helm_releases import HelmRelease, release_in
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.sources.opt_in_policy import POLICIES, terms_in_force
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.jobs.opt_in_terms import DEFAULT_OPT_IN, OptInTerms
 from dra_scheduling.model.metadata.own_label import PROJECT
 

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from dra_cli.commands.instancetype.folded_devices import folded_devices
 from dra_cli.commands.instancetype.varying_attributes import varying_attributes
-from dra_cli.reports.running_machines import DriverItem, RunningMachine, smallest_devices
+from dra_reports.listings.running_machines import DriverItem, RunningMachine, smallest_devices
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, REGION_LABEL, ZONE_LABEL
 from dra_scheduling.devices.consumable_capacity import full_name

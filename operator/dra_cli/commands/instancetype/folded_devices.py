@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_cli.reports.running_machines import DriverItem
+from dra_reports.listings.running_machines import DriverItem
 from dra_scheduling.instancetypes.device_groups import INDEX, at_index
 from dra_scheduling.model.crds.instancetypes import (
     AttributeBinding,

@@ -10,13 +10,13 @@ from typing import Any
 from dra_cli.commands.command import DONE
 from dra_cli.commands.instancetype.derived_type import TypeOptions, derived_type
 from dra_cli.manifests.crd_schema import refused_by_schema
-from dra_cli.reports.running_machines import MOST_NAMED, RunningMachine, type_differences
-from dra_cli.sources.snapshots import Snapshot, snapshots
-from dra_cli.terminal.escaping import escaped
-from dra_cli.terminal.kind_words import bare_name
+from dra_cli.sources.snapshots import CommandSnapshot, snapshots
 from dra_cli.terminal.kubectl_yaml import write_yaml
-from dra_cli.terminal.near_names import unknown_name
-from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_reports.listings.running_machines import MOST_NAMED, RunningMachine, type_differences
+from dra_reports.text.control_characters import escaped
+from dra_reports.text.kind_words import bare_name
+from dra_reports.text.near_names import unknown_name
+from dra_reports.text.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.instancetypes import Expanded, expand
 from dra_scheduling.instancetypes.status import decimal_text
@@ -64,7 +64,7 @@ def _manifest(made: InstanceType) -> dict[str, Any]:
     return plain
 
 
-def _meant(snapshot: Snapshot) -> list[Node]:
+def _meant(snapshot: CommandSnapshot) -> list[Node]:
     selector, nodes = snapshot.arguments.selector, {one.name: one for one in snapshot.of(Node)}
     names = dict.fromkeys(bare_name(word, "Node") for word in snapshot.arguments.nodes)
     raise_if_any([one for name in names if name not in nodes for one in unknown_name("Node", name, nodes).problems])
@@ -89,7 +89,7 @@ def _unequal(machines: Sequence[RunningMachine], source: str) -> Iterator[InputP
             yield InputProblem(source, f"Node {one.name}", "-", message)
 
 
-def _faults(made: InstanceType, snapshot: Snapshot) -> Iterator[InputProblem]:
+def _faults(made: InstanceType, snapshot: CommandSnapshot) -> Iterator[InputProblem]:
     expanded = expand(made, snapshot.arguments.features)
     found = [] if isinstance(expanded, Expanded) else [(f"$.{one.path}", one.message) for one in expanded]
     for path, message in found or refused_by_schema(_manifest(made)):

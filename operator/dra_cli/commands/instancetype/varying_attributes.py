@@ -3,7 +3,7 @@
 import re
 from collections.abc import Sequence
 
-from dra_cli.reports.running_machines import DriverItem, RunningMachine
+from dra_reports.listings.running_machines import DriverItem, RunningMachine
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.devices.attributes import AttributeKey, values_of
 from dra_scheduling.devices.consumable_capacity import full_name

@@ -6,11 +6,18 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.commands.scheduler_absence import scheduler_absence
 from dra_cli.emulation.ignored_input import other_schedulers
-from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
-from dra_cli.reports.explain.workload_pods import job_selection
-from dra_cli.reports.job_list.eviction_risks import BORROWS_TITLE, eviction_risk
-from dra_cli.reports.job_list.overruns import IDLE_TITLE, OVERRUN_TEXT, OVERRUN_TITLE, has_overrun, idle_text, idleness
-from dra_cli.reports.job_list.workload_rows import (
+from dra_cli.sources.job_selection import job_selection
+from dra_cli.sources.snapshots import CommandSnapshot, ReadScope
+from dra_reports.listings.job_list.eviction_risks import BORROWS_TITLE, eviction_risk
+from dra_reports.listings.job_list.overruns import (
+    IDLE_TITLE,
+    OVERRUN_TEXT,
+    OVERRUN_TITLE,
+    has_overrun,
+    idle_text,
+    idleness,
+)
+from dra_reports.listings.job_list.workload_rows import (
     STATES,
     WorkloadRow,
     counting,
@@ -19,16 +26,16 @@ from dra_cli.reports.job_list.workload_rows import (
     queue_test,
     workload_rows,
 )
-from dra_cli.reports.job_summaries import RUNNING, WAITING, job_summaries
-from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.reports.queue_positions import earliest_starts, position_fields, positions_of, start_text
-from dra_cli.sources.snapshots import ReadScope, Snapshot
-from dra_cli.sources.written_state import has_queues, why_no_position, written_reason
-from dra_cli.terminal.kind_words import Named
-from dra_cli.terminal.near_names import unknown_name
-from dra_cli.terminal.output import Table
+from dra_reports.listings.job_summaries import RUNNING, WAITING, job_summaries
+from dra_reports.listings.nodeclaim_progress import age_text
+from dra_reports.listings.queue_positions import earliest_starts, position_fields, positions_of, start_text
+from dra_reports.snapshots.written_state import has_queues, why_no_position, written_reason
+from dra_reports.status.group_status import PENDING
+from dra_reports.text.blocks import Table
+from dra_reports.text.kind_words import Named
+from dra_reports.text.near_names import unknown_name
+from dra_reports.text.subjects import ManifestSubject, subject_of
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.status.group_status import PENDING
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.ids import ObjectKey
@@ -46,7 +53,7 @@ def run_jobs(arguments: argparse.Namespace) -> int:
     return run_listing(arguments, _listing, (Pod,), scope=ReadScope.PERMITTED)
 
 
-def _listing(snapshot: Snapshot) -> Listing:
+def _listing(snapshot: CommandSnapshot) -> Listing:
     rows = _wanted(snapshot)
     is_any_pending = any(one.whole.pending for one in rows)
     found = positions_of(snapshot) if is_any_pending else None
@@ -80,12 +87,12 @@ def _listing(snapshot: Snapshot) -> Listing:
     return Listing(items, table_of, notes, ["No jobs.", *notes])
 
 
-def _lacks_queue(snapshot: Snapshot, key: JobKey) -> bool:
+def _lacks_queue(snapshot: CommandSnapshot, key: JobKey) -> bool:
     written = written_reason(job_summaries(snapshot).pods_of(key))
     return written is not None and written.reason in {NO_QUEUE, QUEUE_NOT_ALLOWED}
 
 
-def _wanted(snapshot: Snapshot) -> list[WorkloadRow]:
+def _wanted(snapshot: CommandSnapshot) -> list[WorkloadRow]:
     arguments, jobs, is_selected = snapshot.arguments, listed_jobs(snapshot), job_selection(snapshot)
     if queue := arguments.queue:
         known = {*snapshot.cluster.queues.objects, *(one.queue for one in jobs if one.queue)}
@@ -102,7 +109,7 @@ def _wanted(snapshot: Snapshot) -> list[WorkloadRow]:
     return [one for one in rows if "all" in states or any(map(one.is_in, states))]
 
 
-def _creation_times(snapshot: Snapshot, rows: Iterable[WorkloadRow]) -> Iterator[str]:
+def _creation_times(snapshot: CommandSnapshot, rows: Iterable[WorkloadRow]) -> Iterator[str]:
     """Yield when each workload was created, or if its kind is not read, its oldest group or pod."""
     times = {subject_of(one): one.metadata.creation_timestamp for one in snapshot.objects}
     for whole, parts, _ in rows:
@@ -117,7 +124,7 @@ def _line_fields(row: WorkloadRow, places: Mapping[JobKey, QueuePosition], earli
     return {**position_fields(key and places[key]), "notBefore": key and earliest.get(key)}
 
 
-def _item(snapshot: Snapshot, line: Item, row: WorkloadRow, devices: Mapping[str, str], created: str) -> Item:
+def _item(snapshot: CommandSnapshot, line: Item, row: WorkloadRow, devices: Mapping[str, str], created: str) -> Item:
     job = row.whole
     title, message = (job.cause.title, job.message) if job.cause else row.troubles[0] if row.troubles else ("", "")
     pods = [pod for one in row.parts for pod in job_summaries(snapshot).pods_of(one.key)]

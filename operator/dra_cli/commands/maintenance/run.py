@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 import msgspec
 
 from dra_cli.commands.listings import Listing, run_listing
-from dra_cli.reports.maintenance_windows import RemainingJob, WindowReport, window_reports
-from dra_cli.sources.snapshots import Snapshot
-from dra_cli.terminal.output import Block, Table
+from dra_cli.sources.snapshots import CommandSnapshot
+from dra_reports.listings.maintenance_windows import RemainingJob, WindowReport, window_reports
+from dra_reports.text.blocks import Block, Table
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.state.maintenance_window import MAINTENANCE_AT
 
@@ -22,7 +22,7 @@ def run_maintenance(arguments: argparse.Namespace) -> int:
     return run_listing(arguments, _listing)
 
 
-def _listing(snapshot: Snapshot) -> Listing:
+def _listing(snapshot: CommandSnapshot) -> Listing:
     cluster, arguments = snapshot.cluster, snapshot.arguments
     nodes = [one.node for one in cluster.nodes.values() if arguments.selector.matches(one.node.metadata.labels)]
     found = window_reports(cluster, nodes, arguments.namespace)

@@ -6,12 +6,12 @@ from collections.abc import Sequence
 import msgspec
 
 from dra_cli.commands.listings import Listing, run_listing
-from dra_cli.reports.nodeclaim_progress import NodeClaimProgress, concerns, progress_of
-from dra_cli.reports.nominated_pods import Fate, fate_in_plain_values, fate_of, fate_rows
-from dra_cli.sources.snapshots import Snapshot
-from dra_cli.terminal.kind_words import bare_name
-from dra_cli.terminal.near_names import unknown_name
-from dra_cli.terminal.output import Block, Table, paragraph
+from dra_cli.sources.snapshots import CommandSnapshot
+from dra_reports.listings.nodeclaim_progress import NodeClaimProgress, concerns, progress_of
+from dra_reports.listings.nominated_pods import Fate, fate_in_plain_values, fate_of, fate_rows
+from dra_reports.text.blocks import Block, Table, paragraph
+from dra_reports.text.kind_words import bare_name
+from dra_reports.text.near_names import unknown_name
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -26,7 +26,7 @@ def run_nodeclaims(arguments: argparse.Namespace) -> int:
     return run_listing(arguments, _listing)
 
 
-def _listing(snapshot: Snapshot) -> Listing:
+def _listing(snapshot: CommandSnapshot) -> Listing:
     arguments, cluster = snapshot.arguments, snapshot.cluster
     if arguments.name is None:
         found = {

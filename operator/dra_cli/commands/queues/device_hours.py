@@ -6,10 +6,11 @@ from collections.abc import Callable, Sequence
 
 from dra_cli.commands.command import DONE
 from dra_cli.commands.listings import Item, Listing, run_listing
-from dra_cli.reports.device_usage import parts_of_gpu, recorded_usage, subtree_filter, summed_hours
-from dra_cli.sources.snapshots import Snapshot, snapshots
-from dra_cli.terminal.output import Block, Table, write_csv
-from dra_cli.terminal.problems import raise_if_any
+from dra_cli.sources.snapshots import CommandSnapshot, snapshots
+from dra_cli.terminal.output import write_csv
+from dra_reports.listings.device_usage import parts_of_gpu, recorded_usage, subtree_filter, summed_hours
+from dra_reports.text.blocks import Block, Table
+from dra_reports.text.problems import raise_if_any
 from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageStatus
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.amounts import GPU
@@ -34,7 +35,7 @@ def run_usage(arguments: argparse.Namespace) -> int:
     return DONE
 
 
-def usage_listing(snapshot: Snapshot) -> Listing:
+def usage_listing(snapshot: CommandSnapshot) -> Listing:
     """Return an item for each queue, namespace and resource that the arguments select. Raises `UnusableInputError`."""
     arguments, grouping = snapshot.arguments, _grouping(snapshot.arguments)
     status, parts = recorded_usage(snapshot), parts_of_gpu(snapshot)
@@ -70,8 +71,11 @@ def _grouping(arguments: argparse.Namespace) -> tuple[str, ...]:
     return (arguments.by, "resource") if arguments.by else ("queue", "namespace", "resource")
 
 
-def _queue_filter(snapshot: Snapshot, status: DeviceUsageStatus) -> Callable[[str], bool]:
+def _queue_filter(snapshot: CommandSnapshot, status: DeviceUsageStatus) -> Callable[[str], bool]:
     """Return whether a queue is in the named subtree, and has the labels."""
-    selector, is_below = snapshot.arguments.selector, subtree_filter(snapshot, (one.queue for one in status.entries))
+    selector, is_below = (
+        snapshot.arguments.selector,
+        subtree_filter(snapshot, snapshot.arguments.name, (one.queue for one in status.entries)),
+    )
     labelled = {name for name, one in snapshot.cluster.queues.objects.items() if selector.matches(one.metadata.labels)}
     return lambda queue: is_below(queue) and (not selector.terms or queue in labelled)

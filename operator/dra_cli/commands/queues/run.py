@@ -8,17 +8,23 @@ import msgspec
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.commands.queues.device_hours import run_usage
 from dra_cli.emulation.ignored_input import other_schedulers
-from dra_cli.reports import queue_tables
-from dra_cli.reports.explain.quota_waits import quota_waits
-from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE, not_shown, position_columns, position_fields, positions_of
-from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, seen_queue_states, viewed_queues
-from dra_cli.sources.snapshots import ReadScope, Snapshot
-from dra_cli.sources.written_state import has_queues, several_default_queues
-from dra_cli.terminal.kind_words import bare_name
-from dra_cli.terminal.output import Block, Table
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.cycle.status.waiting_jobs import WaitingJob
+from dra_cli.sources.snapshots import CommandSnapshot, ReadScope
+from dra_reports.explain.quota_waits import quota_waits
+from dra_reports.listings import queue_tables
+from dra_reports.listings.nodeclaim_progress import age_text
+from dra_reports.listings.queue_positions import (
+    SHOWN_PER_QUEUE,
+    not_shown,
+    position_columns,
+    position_fields,
+    positions_of,
+)
+from dra_reports.listings.queue_states import AS_WRITTEN, UNSEEN_QUEUES, seen_queue_states, viewed_queues
+from dra_reports.snapshots.written_state import has_queues, several_default_queues
+from dra_reports.status.waiting_jobs import WaitingJob
+from dra_reports.text.blocks import Block, Table
+from dra_reports.text.kind_words import bare_name
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QueuePosition
 from dra_scheduling.model.crds.queues import Queue
@@ -38,7 +44,7 @@ def run_queues(arguments: argparse.Namespace) -> int:
     return run_listing(arguments, _listing, scope=ReadScope.PERMITTED)
 
 
-def _listing(snapshot: Snapshot) -> Listing:
+def _listing(snapshot: CommandSnapshot) -> Listing:
     arguments, cluster = snapshot.arguments, snapshot.cluster
     if Queue in snapshot.unseen:
         return _without_queues(snapshot)
@@ -87,7 +93,7 @@ def _listing(snapshot: Snapshot) -> Listing:
     return Listing(items, blocks_of, [*notes, *partial], ["none" if cluster.queues else NO_QUEUES, *notes])
 
 
-def _without_queues(snapshot: Snapshot) -> Listing:
+def _without_queues(snapshot: CommandSnapshot) -> Listing:
     """Return the queues that the user's jobs are in, as far as QueueViews have them. Raises `UnusableInputError`."""
     if Pod in snapshot.unseen:
         raise UnusableInputError(InputProblem("cluster", "queues", "-", "expected the ClusterRole dra-queue-reader"))
@@ -133,13 +139,13 @@ def _waits_table(waits: Mapping[str, QuotaWait]) -> Table:
     return Table(headers=("QUEUE", "WAITS WITHIN QUOTA", "CAUSE", "DETAILS"), rows=tuple(rows))
 
 
-def _line_record(one: WaitingJob, place: QueuePosition | None, snapshot: Snapshot) -> Item:
+def _line_record(one: WaitingJob, place: QueuePosition | None, snapshot: CommandSnapshot) -> Item:
     # The PriorityClasses may be hidden from the user.
     priority = None if snapshot.is_partial else one.job.priority
     return {**position_fields(place), "job": str(one.job.key), "priority": priority, "since": one.since}
 
 
-def _by_workload(snapshot: Snapshot, one: WaitingJob, record: Item) -> Item:
+def _by_workload(snapshot: CommandSnapshot, one: WaitingJob, record: Item) -> Item:
     """Return the record with the name that the job's owner knows. A derived PodGroup need not even be stored."""
     return {**record, "job": snapshot.cluster.jobs.named(str(one.job.key), one.job.key.namespace)}
 

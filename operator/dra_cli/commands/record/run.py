@@ -21,8 +21,8 @@ from dra_cli.sources.live_cluster import PAUSE_SECONDS, Change
 from dra_cli.sources.published_settings import published_in, with_published
 from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
 from dra_cli.sources.scheduler_flags import given_settings
-from dra_cli.terminal.output import counted
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.blocks import counted
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.model.crds.device_usage import DeviceUsage
 from dra_scheduling.model.kinds import ApiKind
 from dra_scheduling.model.workloads import BatchJob

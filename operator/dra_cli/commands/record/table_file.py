@@ -12,7 +12,7 @@ from dra_cli.simulation.job_tables.observed_jobs import ObservedJob, ObservedSta
 from dra_cli.simulation.job_tables.pod_sets import pod_sets_in, pod_sets_text
 from dra_cli.simulation.job_tables.workload_flavors import flavors_in
 from dra_cli.terminal.output import write_rows
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.times import seconds_of, time_of
 
 _EARLIER_HEADER = (

@@ -14,8 +14,9 @@ import msgspec
 
 from dra_cli.commands.command import DONE, SAYS_NO
 from dra_cli.manifests.load import TABLE_ADVICE
-from dra_cli.terminal.output import Block, Table, emit
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.terminal.output import emit
+from dra_reports.text.blocks import Block, Table
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.recording.file_format import InvalidRecordingError
 from dra_scheduling.cycle.recording.replay import Divergence, Replayed, replay

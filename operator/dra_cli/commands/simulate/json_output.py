@@ -1,9 +1,9 @@
 """A simulation as the JSON object that scripts read: all keys always there, lists sorted."""
 
 from dra_cli.commands.explain.json_output import reasons_in_plain_values
-from dra_cli.reports.eviction_rows import eviction_record
-from dra_cli.reports.queue_tables import queue_report
-from dra_cli.reports.simulation_result import Simulation
+from dra_reports.listings.eviction_rows import eviction_record
+from dra_reports.listings.queue_tables import queue_report
+from dra_reports.listings.simulation_result import Simulation
 from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS, bind_request
 from dra_scheduling.state.assignments import Nominated
 from dra_scheduling.wire import write

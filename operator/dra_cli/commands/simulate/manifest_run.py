@@ -19,20 +19,21 @@ from dra_cli.emulation.ignored_input import ignored_blocks, mention_ignored
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.manifests.load import RawManifests
 from dra_cli.manifests.names_and_uids import pod_called
-from dra_cli.reports.device_census import plugin_totals
-from dra_cli.reports.explain.explain_pod import Explanation, Listener, explain_with_supply
-from dra_cli.reports.explain.shared_cache import ExplainCache
-from dra_cli.reports.explain.wait_summary import WaitSummary, wait_summary
-from dra_cli.reports.fault_rows import fault_records
-from dra_cli.reports.simulation_result import Simulation
 from dra_cli.simulation.cluster import Watcher
 from dra_cli.simulation.preview.play import Preview, preview
 from dra_cli.simulation.simulate import Nodes, Whose, cluster_of, manifests_of, simulate
 from dra_cli.simulation.trace import Trace
 from dra_cli.simulation.without_nodes import refuse_unknown_nodes, what_if, what_if_blocks, what_if_in_plain_values
-from dra_cli.sources.shard_filter import mention_shards, shards_among
+from dra_cli.sources.shard_notes import mention_shards
 from dra_cli.terminal.output import emit
-from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_reports.explain.explain_pod import Explanation, Listener, explain_with_supply
+from dra_reports.explain.shared_cache import ExplainCache
+from dra_reports.explain.wait_summary import WaitSummary, wait_summary
+from dra_reports.listings.device_census import plugin_totals
+from dra_reports.listings.fault_rows import fault_records
+from dra_reports.listings.simulation_result import Simulation
+from dra_reports.snapshots.shard_filter import shards_among
+from dra_reports.text.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import SHARD_LABEL

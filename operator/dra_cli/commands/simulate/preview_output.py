@@ -4,12 +4,13 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
-from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject
-from dra_cli.reports.eviction_rows import eviction_record
+from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.simulation.preview.drain import BlockedPod
 from dra_cli.simulation.preview.play import ForeseenEviction, Preview, ReplacementFate
 from dra_cli.simulation.preview.queue_changes import queue_changes
-from dra_cli.terminal.output import Block, Table, counted, span_text
+from dra_reports.listings.eviction_rows import eviction_record
+from dra_reports.text.blocks import Block, Table, counted, span_text
+from dra_reports.text.subjects import ManifestSubject
 from dra_scheduling.basics.refusals import in_short
 
 SHOWN = 5

@@ -7,7 +7,7 @@ import argparse
 
 from dra_cli.commands.command import DONE, SAYS_NO
 from dra_cli.manifests.load import followed_by, load
-from dra_cli.terminal.problems import UnusableInputError, each_once
+from dra_reports.text.problems import UnusableInputError, each_once
 
 
 def run_simulate(arguments: argparse.Namespace) -> int:

@@ -1,17 +1,17 @@
 """A simulation as tables for people."""
 
-from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.reports.device_census import counted_twice, plugin_totals
-from dra_cli.reports.eviction_rows import evictions_table, spared_table
-from dra_cli.reports.fault_rows import fault_records, faults_table
-from dra_cli.reports.gang_tables import gang_tables
-from dra_cli.reports.instance_type_tables import claims_table
-from dra_cli.reports.queue_tables import first_of, queue_report
-from dra_cli.reports.simulation_result import Left, Simulation, devices_text
-from dra_cli.reports.volume_claims import volumes_table
-from dra_cli.terminal.output import Block, Table, counted
+from dra_reports.listings.device_census import counted_twice, plugin_totals
+from dra_reports.listings.eviction_rows import evictions_table, spared_table
+from dra_reports.listings.fault_rows import fault_records, faults_table
+from dra_reports.listings.gang_tables import gang_tables
+from dra_reports.listings.instance_type_tables import claims_table
+from dra_reports.listings.queue_tables import first_of, queue_report
+from dra_reports.listings.simulation_result import Left, Simulation, devices_text
+from dra_reports.listings.volume_claims import volumes_table
+from dra_reports.status.wait_messages import message_maker
+from dra_reports.text.blocks import Block, Table, counted
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.cycle.status.wait_messages import message_maker
+from dra_scheduling.provisioning.instance_catalogue import Catalogue
 
 
 def simulation_blocks(

@@ -17,13 +17,13 @@ from dra_cli.sources.helm_releases import TAKE_OWNERSHIP, HelmRelease, is_offere
 from dra_cli.sources.installation import installation_in
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.sources.live_workloads import WORKLOAD_PATHS, PodSource, pod_sources
-from dra_cli.terminal.output import some_of
-from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, MissingError
 from dra_kube.retry import Backoff, RetryPolicy, retry
 from dra_operator.api_resources import NODE_CLAIMS, NODE_POOLS, NODES
 from dra_operator.settings import Role
+from dra_reports.text.blocks import some_of
+from dra_reports.text.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
 from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME
 from dra_scheduling.nodeclaims.conditions import OWN_GROUP

@@ -10,15 +10,16 @@ from math import inf
 from typing import NamedTuple
 
 from dra_cli.commands.command import DONE
-from dra_cli.reports.device_usage import UsagePeriod, hours_of, subtree_filter, today_of
 from dra_cli.simulation.job_tables.csv_and_sacct import names_mig, part_named
 from dra_cli.simulation.job_tables.holdings import GpuHolding, HoldingDoubt
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobHolding, JobRow, JobTable, ReplayNote
 from dra_cli.sources.snapshots import snapshots
 from dra_cli.terminal.label_selectors import parse_selector
-from dra_cli.terminal.output import Table, chosen_format, emit, some_of, write_csv
-from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_cli.terminal.output import chosen_format, emit, write_csv
+from dra_reports.listings.device_usage import UsagePeriod, hours_of, subtree_filter, today_of
+from dra_reports.text.blocks import Table, some_of
+from dra_reports.text.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.models_in_use import UNKNOWN
 from dra_scheduling.model.crds.device_usage import DailyUsage
@@ -160,7 +161,11 @@ def _of_days(arguments: argparse.Namespace) -> _Bill:
         raise UnusableInputError(InputProblem(snapshot.source, "", "", NOT_COUNTED))
     first, last = _days(arguments, today)
     period = UsagePeriod(snapshot, first, last)
-    is_wanted = subtree_filter(snapshot, (one.queue for day in snapshot.of(DailyUsage) for one in day.status.entries))
+    is_wanted = subtree_filter(
+        snapshot,
+        snapshot.arguments.name,
+        (one.queue for day in snapshot.of(DailyUsage) for one in day.status.entries),
+    )
     hours = period.hours(
         arguments.by, lambda one: arguments.namespace in {None, one.namespace} and is_wanted(one.queue)
     )

@@ -2,7 +2,7 @@
 
 import re
 
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.metadata.fractions import WHOLE_GPU
 from dra_scheduling.model.pods import Node

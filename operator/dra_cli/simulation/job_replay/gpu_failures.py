@@ -12,12 +12,12 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_cli.reports.device_census import results_of
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.job_replay.gpu_supply import GpuSupply
 from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_replay.played_jobs import PlayedJobs
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.listings.device_census import results_of
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.features import DEVICE_TAINTS
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.claims import ResourceClaim

@@ -8,8 +8,8 @@ from typing import NamedTuple
 from dra_cli.simulation.job_replay.kueue_terms import KueueTerms, kueue_terms_of
 from dra_cli.simulation.job_tables.rows import JobRow
 from dra_cli.terminal.label_selectors import parse_selector
-from dra_cli.terminal.near_names import name_among
-from dra_cli.terminal.output import counted, some_of
+from dra_reports.text.blocks import counted, some_of
+from dra_reports.text.near_names import name_among
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE

@@ -12,9 +12,9 @@ from dra_cli.simulation.job_replay.gpu_supply import GpuSupply
 from dra_cli.simulation.job_replay.job_flavors import Choices, JobFlavors
 from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_tables.rows import JobRow, gpu_amount
-from dra_cli.terminal.near_names import name_among
-from dra_cli.terminal.output import counted
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.blocks import counted
+from dra_reports.text.near_names import name_among
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure, size_named

@@ -4,7 +4,7 @@ from typing import Annotated
 
 import msgspec
 
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.queues import Queue
 

@@ -13,7 +13,6 @@ from math import inf
 
 from msgspec.structs import replace
 
-from dra_cli.reports.eviction_rows import PodEviction
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.job_replay.job_flavors import Choices, nodes_of
 from dra_cli.simulation.job_replay.job_objects import JobObjects, around_names, job_name
@@ -22,6 +21,7 @@ from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_replay.quota_admission import QuotaAdmission
 from dra_cli.simulation.job_replay.result import GpuFailure, JobEviction, JobOutcome, run_seconds
 from dra_cli.simulation.job_tables.rows import JobRow
+from dra_reports.listings.eviction_rows import PodEviction
 from dra_scheduling.basics.mappings import add_count, exchange
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.jobs.run_time_annotations import CHECKPOINT_ANNOTATION

@@ -22,7 +22,7 @@ from dra_cli.simulation.job_replay.result import LoopCost, ReplayResult
 from dra_cli.simulation.job_replay.use_meter import UseMeter
 from dra_cli.simulation.job_tables.rows import JobRow
 from dra_cli.simulation.node_life_cycle import SimulatedNodes
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event

@@ -17,9 +17,9 @@ from dra_cli.simulation.job_replay.described_nodes import described_node
 from dra_cli.simulation.job_replay.gpu_models import is_model
 from dra_cli.simulation.job_replay.options import AmountChange
 from dra_cli.simulation.without_nodes import refuse_unknown_nodes
-from dra_cli.terminal.near_names import name_among
-from dra_cli.terminal.output import counted
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.blocks import counted
+from dra_reports.text.near_names import name_among
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.devices.product_names import device_model, model_label

@@ -31,8 +31,8 @@ from dra_cli.simulation.job_tables.time_cells import DateReader, is_date, second
 from dra_cli.simulation.job_tables.time_window import window_start
 from dra_cli.simulation.job_tables.workload_flavors import flavors_in
 from dra_cli.terminal.label_selectors import parse_selector
-from dra_cli.terminal.output import counted, some_of
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.blocks import counted, some_of
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.devices.mig_profiles import CARD_PARTS, parts_named
 from dra_scheduling.model.crds.podgroups import PREEMPTIBILITIES
 

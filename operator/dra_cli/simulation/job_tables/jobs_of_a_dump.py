@@ -16,8 +16,8 @@ from dra_cli.simulation.job_tables.pod_holdings import DEVICE_KINDS, PodHoldings
 from dra_cli.simulation.job_tables.rows import MOST_PROBLEMS, JobHolding, JobRow, JobTable, ReplayNote, broken_limit
 from dra_cli.sources.published_settings import with_dumped_settings
 from dra_cli.sources.scheduler_flags import given_settings
-from dra_cli.terminal.output import counted
-from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_reports.text.blocks import counted
+from dra_reports.text.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF

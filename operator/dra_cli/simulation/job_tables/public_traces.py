@@ -17,7 +17,7 @@ from dra_cli.manifests.syntax_errors import BrokenTextError
 from dra_cli.simulation.job_tables.number_cells import CellError
 from dra_cli.simulation.job_tables.rows import JobRow, JobTable, broken_limit
 from dra_cli.simulation.job_tables.time_cells import DateReader
-from dra_cli.terminal.output import counted
+from dra_reports.text.blocks import counted
 
 _COLUMNS = {
     "Alibaba's tasks of 2020, which have starts but no arrivals": (

@@ -21,8 +21,8 @@ from dra_cli.simulation.job_tables.rows import DAY, JobRow, JobTable, ReplayNote
 from dra_cli.simulation.job_tables.sheet import SACCT, JobSheet
 from dra_cli.simulation.job_tables.time_window import from_time, from_window_start
 from dra_cli.simulation.job_tables.workbooks import workbook_sheet
-from dra_cli.terminal.output import counted, span_text
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.blocks import counted, span_text
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.queues.amounts import DeviceResource
 
 WORKBOOKS = (".xlsx", ".xlsm", ".xls", ".ods", ".numbers")

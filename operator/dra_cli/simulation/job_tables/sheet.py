@@ -19,7 +19,7 @@ from dra_cli.simulation.job_tables.columns import (
 )
 from dra_cli.simulation.job_tables.public_traces import trace_advice
 from dra_cli.simulation.job_tables.time_cells import is_date
-from dra_cli.terminal.output import counted
+from dra_reports.text.blocks import counted
 
 SEPARATORS = ",;\t|"
 HEADER_LINES = 50

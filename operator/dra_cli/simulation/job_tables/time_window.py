@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from dra_cli.simulation.job_tables.rows import DAY, JobRow, JobTable, ReplayNote
-from dra_cli.terminal.output import counted, span_text
+from dra_reports.text.blocks import counted, span_text
 from dra_scheduling.basics.times import time_of
 
 LEAST_LEAD_SECONDS = 3_600

@@ -11,14 +11,14 @@ from msgspec.structs import replace
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.emulation.simulated_settings import LAUNCH_SECONDS
 from dra_cli.emulation.storage.immediate_provisioner import with_immediate_volumes
-from dra_cli.reports.eviction_rows import PodEviction, charged_queue
-from dra_cli.reports.simulation_result import Simulation
 from dra_cli.simulation.cluster import EVICTION_HORIZON_SECONDS, SimulatedCluster, Watcher
 from dra_cli.simulation.node_life_cycle import DRAIN, SimulatedNodes
 from dra_cli.simulation.preview.controllers import Controllers
 from dra_cli.simulation.preview.drain import BlockedPod, Drain
 from dra_cli.simulation.rolling_updates import rolling_updates
 from dra_cli.simulation.simulate import Whose, begun, simulation_of
+from dra_reports.listings.eviction_rows import PodEviction, charged_queue
+from dra_reports.listings.simulation_result import Simulation
 from dra_scheduling.cycle.warm_cluster import WarmCluster
 
 QUIET_SECONDS = 3_600.0

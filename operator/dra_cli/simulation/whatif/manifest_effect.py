@@ -13,12 +13,8 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.complete import in_order
 from dra_cli.emulation.ignored_input import ignored_parts
-from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.emulation.loaded_manifests import LoadedManifests, subject_of
+from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.manifests.load import RawManifests
-from dra_cli.reports.eviction_rows import PodEviction, charged_queue
-from dra_cli.reports.instance_type_tables import claims_table
-from dra_cli.reports.simulation_result import devices_text
 from dra_cli.simulation.preview.play import preview
 from dra_cli.simulation.preview.queue_changes import queue_changes
 from dra_cli.simulation.simulate import manifests_of, simulate
@@ -35,13 +31,17 @@ from dra_cli.simulation.whatif.question_and_answer import (
     WhatIfQuestion,
     WhatIfVictim,
 )
-from dra_cli.terminal.output import Table
-from dra_cli.terminal.problems import UnusableInputError
+from dra_reports.listings.eviction_rows import PodEviction, charged_queue
+from dra_reports.listings.instance_type_tables import claims_table
+from dra_reports.listings.simulation_result import devices_text
+from dra_reports.status.wait_messages import message_maker
+from dra_reports.text.blocks import Table
+from dra_reports.text.problems import UnusableInputError
+from dra_reports.text.subjects import subject_of
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.cluster import in_scheduling_order
 from dra_scheduling.cycle.decisions import PodCondition
-from dra_scheduling.cycle.status.wait_messages import message_maker
 from dra_scheduling.cycle.warm_cluster import WarmCluster
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.jobs.job import JobKey
@@ -50,6 +50,7 @@ from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.provisioning.instance_catalogue import Catalogue
 from dra_scheduling.state.assignments import Assignment, Nominated
 
 MOST_TRIES = 50_000

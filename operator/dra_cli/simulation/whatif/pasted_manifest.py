@@ -6,13 +6,13 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from dra_cli.emulation.complete import complete
-from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, subject_of
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.load import Manifest, RawManifests, load_text
 from dra_cli.manifests.names_and_uids import Names, metadata_of
 from dra_cli.simulation.whatif.question_and_answer import PASTED, WhatIfQuestion
 from dra_cli.sources.scheduler_flags import given_settings
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.problems import InputProblem, UnusableInputError
+from dra_reports.text.subjects import CONTROLLERS, ManifestSubject, subject_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PodGroup

@@ -4,13 +4,13 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from dra_cli.reports.explain.explain_pod import explain_briefly, most_telling
-from dra_cli.reports.explain.job_reports import MOST_SEARCHED_OBJECTS
-from dra_cli.reports.explain.job_trial import PAGE_EFFORT
-from dra_cli.reports.explain.position_rows import position_row
-from dra_cli.reports.explain.shared_cache import ExplainCache
-from dra_cli.reports.explain.wait_summary import WaitSummary, wait_summary
-from dra_cli.reports.simulation_result import Simulation
+from dra_reports.explain.explain_pod import explain_briefly, most_telling
+from dra_reports.explain.job_reports import MOST_SEARCHED_OBJECTS
+from dra_reports.explain.job_trial import PAGE_EFFORT
+from dra_reports.explain.position_rows import position_row
+from dra_reports.explain.shared_cache import ExplainCache
+from dra_reports.explain.wait_summary import WaitSummary, wait_summary
+from dra_reports.listings.simulation_result import Simulation
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.terminal.kubectl_yaml import write_yaml
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.base import ObjectMeta
@@ -96,7 +96,7 @@ SAMPLES = {
 }
 
 
-def sample_text(sample: SampleManifest, snapshot: Snapshot, queue: str = "") -> str:
+def sample_text(sample: SampleManifest, snapshot: CommandSnapshot, queue: str = "") -> str:
     """Return the sample for the cluster's class of GPUs, in this queue or else in one that takes jobs."""
     classes = sorted(key.name for key in snapshot.by_key(DeviceClass))
     gpus = [name for name in classes if snapshot.settings.gpu.lists_class(name)]
@@ -119,7 +119,7 @@ def sample_text(sample: SampleManifest, snapshot: Snapshot, queue: str = "") -> 
     return template + head + "".join(indent + line for line in spec.splitlines(keepends=True))
 
 
-def queue_sample(snapshot: Snapshot, queue: str = "") -> str:
+def queue_sample(snapshot: CommandSnapshot, queue: str = "") -> str:
     """Return this Queue, or else that of the newest pod without a place, with twice its quota and limit of GPUs."""
     cluster, queues = snapshot.cluster, {key.name: stored for key, stored in snapshot.by_key(Queue).items()}
     waiting = (pod for pod in cluster.pending() if nominated_nodeclaim(cluster, pod) is None)

@@ -26,7 +26,7 @@ from dra_cli.simulation.whatif.manifest_effect import answers
 from dra_cli.simulation.whatif.pasted_manifest import added_to_cluster, pasted_objects
 from dra_cli.simulation.whatif.question_and_answer import PASTED, WhatIfAnswer, WhatIfQuestion
 from dra_cli.simulation.whatif.worker_protocol import BEGUN, ENDED, Ask, Forget, Put, Signal, WorkerRequest
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling.cycle.warm_cluster import WarmCluster
 from dra_scheduling.wire import read
 

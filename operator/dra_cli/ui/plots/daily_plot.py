@@ -5,9 +5,9 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import timedelta
 from typing import NamedTuple
 
-from dra_cli.reports.device_usage import UsagePeriod, today_of
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.plots.stacked_plots import HEIGHT, WIDTH, Band, stacked_bands
+from dra_reports.listings.device_usage import UsagePeriod, today_of
 from dra_scheduling.model.crds.device_usage import DailyUsageEntry
 
 DAYS = 30
@@ -23,7 +23,7 @@ class DailyPlot(NamedTuple):
     notes: Sequence[str]
 
 
-def daily_plot(snapshot: Snapshot, is_wanted: Callable[[DailyUsageEntry], bool]) -> DailyPlot | None:
+def daily_plot(snapshot: CommandSnapshot, is_wanted: Callable[[DailyUsageEntry], bool]) -> DailyPlot | None:
     """Return the plot by queue; None if no day is recorded."""
     today = today_of(snapshot)
     first = today - timedelta(DAYS - 1)

@@ -5,8 +5,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from dra_cli.reports.job_summaries import job_summaries
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
+from dra_reports.listings.job_summaries import job_summaries
 from kube_cel.quantity import NANO_PER_UNIT
 
 WAITING_JOBS = "waiting jobs"
@@ -49,7 +49,7 @@ class QueueHistory:
 
     is_history = True
 
-    def __init__(self, _snapshot: Snapshot) -> None:
+    def __init__(self, _snapshot: CommandSnapshot) -> None:
         self.start = self.end = 0.0
         self.seconds = FIRST_PERIOD_SECONDS
         self.periods: dict[int, Period] = {}
@@ -71,7 +71,7 @@ class QueueHistory:
         self.periods = {number: Period(one.count, part(one.sums)) for number, one in other.periods.items()}
 
 
-def sample_of(snapshot: Snapshot) -> Sample:
+def sample_of(snapshot: CommandSnapshot) -> Sample:
     """Return the figures of the moment. Both sources follow the changes, so no node or running pod is read."""
     used = {Series(*account): amount / NANO_PER_UNIT for account, amount in snapshot.cluster.charges.in_use().items()}
     waiting = Counter((one.queue, one.key.namespace) for one in job_summaries(snapshot).waiting.values())

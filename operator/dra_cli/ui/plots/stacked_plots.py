@@ -7,8 +7,8 @@ from functools import partial
 from itertools import groupby
 from typing import NamedTuple
 
-from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.ui.plots.queue_history import WAITING_JOBS, QueueHistory, Series
+from dra_reports.listings.nodeclaim_progress import age_text
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from kube_cel.quantity import NANO_PER_UNIT

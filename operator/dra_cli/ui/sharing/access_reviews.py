@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from http import HTTPStatus
 from typing import Any, NamedTuple
 
-from dra_cli.terminal.problems import UnusableInputError
 from dra_cli.ui.sharing.read_rights import Kind, NotAdmittedError, ReadRights, ReviewScope
+from dra_reports.text.problems import UnusableInputError
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Pod
 

@@ -4,13 +4,13 @@ import time
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from dra_cli.reports.eviction_history import EvictionHistory
 from dra_cli.sources.live_cluster import may_be_missing
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.plots.queue_history import WAITING_JOBS, QueueHistory, Sample, Series
 from dra_cli.ui.sharing.read_rights import Kind, ReadRights, ReviewScope, Visitor
 from dra_cli.ui.source_notices import visitor_notices
 from dra_cli.ui.web_site import WebSite
+from dra_reports.listings.eviction_history import EvictionHistory
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
@@ -94,7 +94,7 @@ class UserSites:
 
     def _empty(self) -> WebSite:
         whole = self._whole
-        snapshot = Snapshot(whole.snapshot.arguments, whole.snapshot.source)
+        snapshot = CommandSnapshot(whole.snapshot.arguments, whole.snapshot.source)
         return WebSite(snapshot, whole.root, is_live=whole.is_live)
 
     def _dressed(self, site: WebSite, rights: ReadRights) -> WebSite:
@@ -172,7 +172,7 @@ def _with_queue_only(namespace: Namespace) -> Namespace:
     return Namespace(ObjectMeta(name=namespace.metadata.name, labels=labels))
 
 
-def _size(snapshot: Snapshot) -> int:
+def _size(snapshot: CommandSnapshot) -> int:
     return sum(len(snapshot.by_key(kind)) for kind in KIND_OF)
 
 

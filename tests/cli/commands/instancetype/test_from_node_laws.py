@@ -12,8 +12,8 @@ from dra_builders.shorthand import request
 from dra_cases.command import as_list, dra
 from dra_cli.commands.instancetype.derived_type import TypeOptions, derived_type
 from dra_cli.commands.instancetype.folded_devices import folded_devices
-from dra_cli.reports.running_machines import DriverItem, RunningMachine
 from dra_operating.supply import node_pool
+from dra_reports.listings.running_machines import DriverItem, RunningMachine
 from dra_scheduling.instancetypes.device_groups import pools_of
 from dra_scheduling.model.slices import Counter, Device, DeviceAttribute, DeviceCounterConsumption, ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices

@@ -6,7 +6,7 @@ from copy import deepcopy
 
 from dra_cases.command import as_list, dra
 from dra_cases.stuck_jobs import NOW, follow, stuck_jobs
-from dra_cli.reports.explain.own_changes import RemedyKind
+from dra_reports.explain.own_changes import RemedyKind
 
 SEED, ROUNDS = 37, 3
 FLAGS = ("-o", "json", "--eviction", "off", "--now", NOW)

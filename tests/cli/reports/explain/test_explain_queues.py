@@ -7,7 +7,7 @@ import pytest
 
 from dra_cases.command import as_list, dra
 from dra_cli.commands.doctor.job_checks import queue_findings
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.snapshots import CommandSnapshot
 from dra_histories.manifests import GPU, manifest
 from dra_scheduling.model.crds.device_usage import RECORD_NAME
 from dra_scheduling.settings.published import PUBLISHED_SETTINGS
@@ -125,7 +125,7 @@ def test_there_is_no_verdict_that_the_scheduler_might_not_share(is_partial, publ
         *map(read, WITH_STRANGER),
         read(manifest("dra-scheduler.dev/v1alpha1", "DeviceUsage", RECORD_NAME, meta)),
     ]
-    snapshot = Snapshot(argparse.Namespace(now=None), "cluster")
+    snapshot = CommandSnapshot(argparse.Namespace(now=None), "cluster")
     snapshot.is_partial = is_partial
 
     snapshot.follow_settings(objects)

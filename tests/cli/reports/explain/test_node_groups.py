@@ -7,11 +7,11 @@ from dra_cases import cases
 from dra_cases.web_sites import site_of_files, site_of_objects
 from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
-from dra_cli.reports.explain.explain_pod import class_of
-from dra_cli.reports.explain.node_rows import node_groups
-from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.simulation.simulate import cluster_of
 from dra_loop.node_views import folded, view_of
+from dra_reports.explain.explain_pod import class_of
+from dra_reports.explain.node_rows import node_groups
+from dra_reports.explain.shared_cache import ExplainCache
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.wire import read

@@ -18,8 +18,8 @@ from dra_builders.values import (
     resource_slice,
 )
 from dra_cli.commands.explain.text_output import explanation_blocks
-from dra_cli.reports.explain.explain_pod import Explanation, explain
-from dra_cli.terminal.output import Table
+from dra_reports.explain.explain_pod import Explanation, explain
+from dra_reports.text.blocks import Table
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.node_selectors import Taint

@@ -11,10 +11,10 @@ from dra_cases.stuck_jobs import FLAWS, MINIMUM, NOW, QUEUE, RESOURCE, manifest,
 from dra_cases.web_sites import site_of_files
 from dra_cli.manifests.load import SERVER_VERSION
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
-from dra_cli.reports.explain.explain_pod import explain_briefly
-from dra_cli.reports.explain.shared_cache import explain_cache
-from dra_cli.reports.explain.wait_summary import NOT_ALL_TRIED, summary_in
-from dra_cli.reports.running_machines import attribute_text
+from dra_reports.explain.explain_pod import explain_briefly
+from dra_reports.explain.shared_cache import explain_cache
+from dra_reports.explain.wait_summary import NOT_ALL_TRIED, summary_in
+from dra_reports.listings.running_machines import attribute_text
 from dra_scheduling.model.slices import DeviceAttribute
 from dra_scheduling.wire import read_as
 

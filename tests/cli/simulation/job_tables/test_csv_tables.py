@@ -7,7 +7,7 @@ import pytest
 
 from dra_cli.manifests.input_limits import MOST_JOBS, MOST_ROW_CHARACTERS, MOST_TABLE_LINES
 from dra_cli.simulation.job_tables.read_table import read_job_table
-from dra_cli.terminal.problems import UnusableInputError
+from dra_reports.text.problems import UnusableInputError
 
 TABLE = "name,submit_s,duration_s,gpus,team\nAndré,10,1265.5,1,speech\nb,20,51348,8,vision\n"
 JOBS = [("André", 10, 1265.5, 1, "speech"), ("b", 20, 51348, 8, "vision")]

@@ -14,7 +14,7 @@ from dra_builders.shorthand import merged
 from dra_cases.command import dra
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobRow
-from dra_cli.terminal.problems import UnusableInputError
+from dra_reports.text.problems import UnusableInputError
 from dra_scheduling.basics.times import seconds_of
 
 CLASS = "gpu.nvidia.com"

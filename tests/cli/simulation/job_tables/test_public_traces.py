@@ -6,7 +6,7 @@ import re
 import pytest
 
 from dra_cli.simulation.job_tables.read_table import read_job_table
-from dra_cli.terminal.problems import UnusableInputError
+from dra_reports.text.problems import UnusableInputError
 
 GIB = 2**30
 HOUR = "2023-05-01 10:"

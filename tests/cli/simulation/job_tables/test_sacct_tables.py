@@ -5,7 +5,7 @@ import pytest
 from dra_cases.command import dra
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.sheet import SACCT
-from dra_cli.terminal.problems import UnusableInputError
+from dra_reports.text.problems import UnusableInputError
 from dra_scheduling.basics.times import seconds_of
 
 DAY = "2026-03-14T"

@@ -9,7 +9,7 @@ from openpyxl import Workbook
 
 from dra_cli.simulation.job_tables import workbooks
 from dra_cli.simulation.job_tables.read_table import read_job_table
-from dra_cli.terminal.problems import UnusableInputError
+from dra_reports.text.problems import UnusableInputError
 from dra_scheduling.basics.times import seconds_of
 
 HEADER = ["Submit", "Duration (h)", "GPUs", "Team"]

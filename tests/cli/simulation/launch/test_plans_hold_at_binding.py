@@ -9,7 +9,6 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases.random_demands import SEEDS, ZONES, random_supply, random_world
 from dra_cases.turns import NOW
-from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.simulation.cluster import HORIZON_SECONDS, SimulatedCluster
 from dra_cli.simulation.provider import Arrival, Provider
 from dra_scheduling.cluster import Cluster
@@ -18,6 +17,7 @@ from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeRequirement
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import in_flight
+from dra_scheduling.provisioning.instance_catalogue import Catalogue
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read
 

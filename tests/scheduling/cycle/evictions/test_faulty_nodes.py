@@ -9,9 +9,9 @@ from dra_builders.worlds import claim_template
 from dra_cases.faulty_worlds import with_device, without
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
+from dra_reports.status.fault_messages import fault_condition
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.fault_messages import fault_condition
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.model.node_faults import CONDITION_TAINT
 from dra_scheduling.model.node_selectors import Taint

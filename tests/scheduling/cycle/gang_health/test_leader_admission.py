@@ -16,10 +16,10 @@ from dra_cases.command import as_list, dra
 from dra_cases.web_sites import site_of_objects
 from dra_cli.commands.simulate.json_output import result_of
 from dra_cli.emulation.gang_labels import add_workload, is_custom_workload
-from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider
 from dra_cli.simulation.simulate import simulation_of
+from dra_reports.status.group_status import group_report, pod_group_status
 from dra_scenarios.offline import _observed
 from dra_scenarios.scenario import Scenario, Step, differences
 from dra_scheduling.basics.times import time_of
@@ -27,7 +27,6 @@ from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, ObjectChanged, WriteResult
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
-from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
 from dra_scheduling.gangs.stand_ins import stand_ins_of
 from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.jobs.job import JobKey
@@ -40,6 +39,7 @@ from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.namespaces import OPT_IN_LABEL, Namespace
 from dra_scheduling.model.pods import ADMISSION_ERROR, OUT_OF, Pod
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.provisioning.instance_catalogue import Catalogue
 from dra_scheduling.settings.table import AutoscalerMode
 from dra_scheduling.state.node_failures import controller_name
 from dra_scheduling.wire import read, write

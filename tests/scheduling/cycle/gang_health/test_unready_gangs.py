@@ -5,9 +5,9 @@ from msgspec.structs import replace
 
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
+from dra_reports.status.group_status import group_report, pod_group_status
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.podgroups import PodGroup, PodGroupStatus

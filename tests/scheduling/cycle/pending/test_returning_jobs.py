@@ -6,10 +6,10 @@ from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import merged
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import RESTARTS, RestartedWorld
+from dra_reports.status.jobs_within_quota import jobs_within_quota
+from dra_reports.status.waiting_jobs import jobs_in_queue_order
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.jobs_within_quota import jobs_within_quota
-from dra_scheduling.cycle.status.waiting_jobs import jobs_in_queue_order
 from dra_scheduling.wire import read
 
 HOUR = 3_600

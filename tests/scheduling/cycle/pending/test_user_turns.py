@@ -5,13 +5,13 @@ from msgspec.structs import replace
 
 from dra_cases.call_counts import calls_of
 from dra_cases.gpu_clusters import cluster_of, objects, objects_of
-from dra_cli.reports.explain.position_rows import position_row
 from dra_loop.loop import Loop
+from dra_reports.explain.position_rows import position_row
+from dra_reports.status.queue_positions import find_positions
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.search_policy import CROWD
-from dra_scheduling.cycle.status.queue_positions import find_positions
 from dra_scheduling.model.crds.queues import Queue, QueueStatus, UserUsage
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import plan

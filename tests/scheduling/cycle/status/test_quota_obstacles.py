@@ -9,11 +9,11 @@ from msgspec.structs import replace
 from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import gpu_resource, objects, objects_of
 from dra_loop.loop import Loop
+from dra_reports.status.jobs_within_quota import jobs_within_quota
+from dra_reports.status.quota_obstacles import quota_obstacles
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
-from dra_scheduling.cycle.status.jobs_within_quota import jobs_within_quota
-from dra_scheduling.cycle.status.quota_obstacles import quota_obstacles
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.device_usage import REMAINDER_SINCE, DeviceUsage
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, EvictionRecordSpec

@@ -15,13 +15,13 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.stuck_jobs import CLASS, FLAWS, MINIMUM, NOW, RUN_TIME, manifest, sound_job
 from dra_cases.victim_worlds import VictimWorld
 from dra_cases.web_sites import site_of_files
-from dra_cli.reports.wait_causes import cause_of
 from dra_operating.planning import World
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_operator.api_resources import POD_GROUPS
+from dra_reports.listings.wait_causes import cause_of
+from dra_reports.status.wait_messages import for_people
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.decisions import NO_DECISIONS
-from dra_scheduling.cycle.status.wait_messages import for_people
 from dra_scheduling.gangs.empty_nodes import _pods_on, too_large
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.wire import read

@@ -12,8 +12,8 @@ from dra_builders.worlds import SHORT, made, standard_classes
 from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import gpu_resource
 from dra_cases.turns import NOW, Play
-from dra_cli.reports.explain.explain_pod import explain_with_supply
 from dra_loop.loop import Loop
+from dra_reports.explain.explain_pod import explain_with_supply
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster

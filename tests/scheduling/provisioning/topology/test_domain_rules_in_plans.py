@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from dra_builders.values import node, pod
 from dra_builders.zone_terms import ZONE, app_pod
 from dra_cases.turns import NOW, Play, Turn
-from dra_cli.reports.explain.explain_pod import explain_with_supply
+from dra_reports.explain.explain_pod import explain_with_supply
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.simulate_scheduling import simulate_without
 

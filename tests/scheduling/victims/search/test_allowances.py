@@ -10,9 +10,9 @@ from dra_builders import nvidia
 from dra_builders.gpu_worlds import GPU_CLASS, NOW
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_reports.status.jobs_within_quota import jobs_within_quota
+from dra_reports.status.quota_obstacles import quota_obstacles
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.jobs_within_quota import jobs_within_quota
-from dra_scheduling.cycle.status.quota_obstacles import quota_obstacles
 from dra_scheduling.queues.quota_waits import SEARCH_CUT, QuotaWaitCause
 from dra_scheduling.victims import actions
 from dra_scheduling.victims.search import allowances

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from dra_cli.commands.doctor.changes.outlook import ChangedMeaning, Outlook
-from dra_cli.terminal.output import some_of
+from dra_reports.text.blocks import some_of
 from dra_scheduling.charges.gpu_setting import AS_WHOLE, FORMER_GPU_TEXT, with_partitions
 from dra_scheduling.charges.quota_position import position_of_demand
 from dra_scheduling.cluster.changed_charges import changed_charges

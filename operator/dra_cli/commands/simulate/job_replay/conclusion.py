@@ -12,7 +12,7 @@ from dra_cli.commands.simulate.job_replay.flags import KUBE_LIKE, OBSERVED
 from dra_cli.commands.simulate.job_replay.time_units import HOUR
 from dra_cli.simulation.job_replay.baseline import ReplayBaseline
 from dra_cli.simulation.job_replay.result import ReplayResult
-from dra_cli.terminal.output import span_text
+from dra_reports.text.blocks import span_text
 
 
 def conclusion_of(runs: Sequence[tuple[str, ReplayResult]], baseline: ReplayBaseline | None = None) -> str:

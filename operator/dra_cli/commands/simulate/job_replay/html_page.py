@@ -12,9 +12,9 @@ from dra_cli.commands.simulate.job_replay.text_output import TitledTable
 from dra_cli.manifests.shipped_files import WEB_VIEW_STYLE
 from dra_cli.simulation.job_replay.result import ReplayResult
 from dra_cli.simulation.job_tables.rows import JobTable
-from dra_cli.terminal.escaping import escaped
-from dra_cli.terminal.output import Block, Paragraph, Table, counted
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_reports.text.blocks import Block, Paragraph, Table, counted
+from dra_reports.text.control_characters import escaped
+from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_scheduling import __version__
 
 FLAG = "--report"

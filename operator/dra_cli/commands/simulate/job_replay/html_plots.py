@@ -17,8 +17,8 @@ from matplotlib.ticker import MaxNLocator, NullLocator
 
 from dra_cli.commands.simulate.job_replay.time_units import DAY, HOUR, MINUTE, TimeUnit, unit_for
 from dra_cli.simulation.job_replay.result import ReplayResult, WaitTimes
-from dra_cli.terminal.escaping import escaped
-from dra_cli.terminal.output import counted
+from dra_reports.text.blocks import counted
+from dra_reports.text.control_characters import escaped
 
 LabelledResults = Sequence[tuple[str, ReplayResult]]
 WIDTH = 10

@@ -14,7 +14,7 @@ from dra_cli.simulation.job_replay.gpu_supply import GpuSupply, gpus_in
 from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_replay.player import JobReplay
 from dra_cli.sources.scheduler_flags import given_settings
-from dra_cli.terminal.output import counted, some_of, span_text
+from dra_reports.text.blocks import counted, some_of, span_text
 from dra_scheduling.settings.table import SCHEDULING_SETTINGS, SchedulingOptions
 
 CLUSTER = "Cluster"

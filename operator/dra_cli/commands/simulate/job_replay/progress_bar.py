@@ -6,8 +6,8 @@ from time import monotonic
 from typing import TYPE_CHECKING, TextIO
 
 from dra_cli.simulation.job_replay.player import JobReplay
-from dra_cli.terminal.escaping import escaped
-from dra_cli.terminal.output import span_text
+from dra_reports.text.blocks import span_text
+from dra_reports.text.control_characters import escaped
 
 if TYPE_CHECKING:
     from rich.progress import Progress

@@ -28,8 +28,9 @@ from dra_cli.simulation.simulate import manifests_of
 from dra_cli.sources.published_settings import with_dumped_settings
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.escaping import EscapingStream
-from dra_cli.terminal.output import counted, emit
-from dra_cli.terminal.problems import UnusableInputError, raise_if_any
+from dra_cli.terminal.output import emit
+from dra_reports.text.blocks import counted
+from dra_reports.text.problems import UnusableInputError, raise_if_any
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption.methods import FORBIDDEN_MERGE
 from dra_scheduling.extended_resources.resource_names import is_explicit_name

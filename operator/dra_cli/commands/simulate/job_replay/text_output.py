@@ -8,7 +8,7 @@ from dra_cli.commands.simulate.job_replay.flags import AS_GIVEN, KUBE_LIKE, OBSE
 from dra_cli.commands.simulate.job_replay.time_units import TimeUnit, unit_for
 from dra_cli.simulation.job_replay.baseline import ReplayBaseline, ReplayGap
 from dra_cli.simulation.job_replay.result import SIZES, ReplayResult, WaitTimes
-from dra_cli.terminal.output import Block, Table, counted, paragraph
+from dra_reports.text.blocks import Block, Table, counted, paragraph
 from dra_scheduling.basics.mappings import grouped_by
 
 Runs = Sequence[tuple[str, ReplayResult]]

@@ -9,11 +9,11 @@ from msgspec.structs import replace
 from dra_operator.logs import log
 from dra_operator.metrics import WAITING_GANGS
 from dra_operator.roles.scheduler.samplers.queue_positions import QueuePositionSampler
+from dra_reports.status.group_status import GroupReport, child_reports, group_report
+from dra_reports.status.mixed_groups import PodNote, mixed_notes
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
-from dra_scheduling.cycle.status.group_status import GroupReport, child_reports, group_report
-from dra_scheduling.cycle.status.mixed_groups import PodNote, mixed_notes
 from dra_scheduling.gangs.foreign_members import is_foreign_member
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, POD_GROUP, DisruptionMode, JobKey
 from dra_scheduling.model.conditions import Condition

@@ -11,9 +11,9 @@ from dra_operator.logs import log
 from dra_operator.metrics import QUEUE_WAITING_WITHIN_QUOTA
 from dra_operator.roles.scheduler.background import FOREGROUND_SECONDS, CopyBackground
 from dra_operator.roles.scheduler.samplers.queue_positions import FEW_PODS, LONGEST_WAIT, TIME_SHARE
+from dra_reports.status.jobs_within_quota import JobWithinQuota, jobs_within_quota
+from dra_reports.status.quota_obstacles import quota_obstacles
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.status.jobs_within_quota import JobWithinQuota, jobs_within_quota
-from dra_scheduling.cycle.status.quota_obstacles import quota_obstacles
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.queues.quota_waits import PATIENCE_SECONDS, QuotaWait, QuotaWaitCause, stored_wait
 from dra_scheduling.victims.settings import EvictionSettings

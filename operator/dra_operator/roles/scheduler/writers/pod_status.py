@@ -26,11 +26,11 @@ from dra_operator.rate_limiting import Clock, TokenBucket, timestamp
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.identities import without_foreign_names
 from dra_operator.watch.writer import Writer
+from dra_reports.status.wait_messages import LONGEST_MESSAGE, without_counts
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.short_texts import shortened
 from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES, queue_reason
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
-from dra_scheduling.cycle.status.wait_messages import LONGEST_MESSAGE, without_counts
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, PodCondition
 from dra_scheduling.model.shards import NO_LEADER

@@ -19,9 +19,9 @@ from dra_operator.logs import log
 from dra_operator.roles.scheduler.samplers.queues import SECONDS_PER_READ
 from dra_operator.watch.workqueue import WorkQueue
 from dra_operator.watch.writer import Writer
+from dra_reports.status.queue_views import NamespaceLine, gpu_resources, viewed_queue
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE
-from dra_scheduling.cycle.status.queue_views import NamespaceLine, gpu_resources, viewed_queue
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.queue_views import QueueView, QueueViewStatus
 from dra_scheduling.model.ids import ObjectKey

@@ -11,8 +11,8 @@ from dra_cli.commands.simulate.job_replay.html_page import require_page, write_p
 from dra_cli.commands.simulate.job_replay.text_output import replay_blocks
 from dra_cli.manifests.shipped_files import WEB_VIEW_STYLE
 from dra_cli.simulation.job_tables.rows import JobRow, JobTable
-from dra_cli.terminal.problems import UnusableInputError
 from dra_loop.replays import play
+from dra_reports.text.problems import UnusableInputError
 
 HOSTILE = '_<script>"$\\x$ & 豺'
 ROWS = (

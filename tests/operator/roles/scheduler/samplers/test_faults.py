@@ -5,8 +5,8 @@ from dra_cases.restarted_worlds import MEMBER, RestartedWorld
 from dra_operator.metrics import FAULTY_PODS, REGISTRY
 from dra_operator.roles.scheduler.samplers.faults import FaultSampler
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
+from dra_reports.status.group_status import kubernetes_conditions, pod_group_status
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.group_status import kubernetes_conditions, pod_group_status
 from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.crds.podgroups import PodGroupStatus
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule

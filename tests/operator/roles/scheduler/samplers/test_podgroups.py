@@ -10,9 +10,9 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects
 from dra_operator.metrics import REGISTRY
 from dra_operator.roles.scheduler.samplers.podgroups import PREEMPTED, GroupSampler
+from dra_reports.status.group_status import GroupReport, kubernetes_conditions, pod_group_status
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.status.group_status import GroupReport, kubernetes_conditions, pod_group_status
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.podgroups import PodGroupStatus

@@ -18,9 +18,9 @@ from dra_operator.roles.scheduler.samplers.queue_positions import (
     ROUND_SECONDS,
     QueuePositionSampler,
 )
+from dra_reports.status.group_status import kubernetes_conditions, pod_group_status
+from dra_reports.status.queue_positions import position_condition, stored_position
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.status.group_status import kubernetes_conditions, pod_group_status
-from dra_scheduling.cycle.status.queue_positions import position_condition, stored_position
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import PodGroup, PodGroupStatus, QueuePosition
 from dra_scheduling.model.ids import ObjectKey

@@ -11,8 +11,8 @@ from dra_operator.concurrency import wait_until
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_operator.roles.scheduler.writers.podgroups import GroupWriter
 from dra_operator.watch.cache import Cache
+from dra_reports.status.mixed_groups import MIXED_SCHEDULERS
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.status.mixed_groups import MIXED_SCHEDULERS
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read
 

@@ -7,7 +7,7 @@ from dra_kube.api import Json
 from dra_operator.api_resources import BY_KIND
 from dra_operator.roles.scheduler.writers.podgroups import GroupWriter
 from dra_operator.watch.cache import Cache
-from dra_scheduling.cycle.status.group_status import SCHEDULED, GroupReport
+from dra_reports.status.group_status import SCHEDULED, GroupReport
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.conditions import Condition

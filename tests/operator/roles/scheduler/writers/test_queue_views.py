@@ -13,8 +13,8 @@ from dra_kube.errors import ApiError, UnclearError
 from dra_operating.loop import on_virtual_clock, running
 from dra_operator.roles.scheduler.samplers.queue_positions import FIRST_SECONDS, ROUND_SECONDS, QueuePositionSampler
 from dra_operator.roles.scheduler.writers.queue_views import REFUSED_SECONDS, QueueViewSampler, QueueViewWriter
+from dra_reports.status.queue_views import MOST_JOBS, NamespaceLine, is_line_outdated
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.status.queue_views import MOST_JOBS, NamespaceLine, is_line_outdated
 from dra_scheduling.model.crds.queue_views import QueueViewStatus, ViewedJob, ViewedQueue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod

@@ -1,0 +1,167 @@
+"""The content of QueueViews: the waiting jobs of each namespace, and the state of its queues."""
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import starmap
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from dra_reports.status.expected_starts import has_place_ahead
+from dra_reports.status.queue_positions import LEAST_SHIFT, SHOWN_NODES, QueuePositions, passed_over
+from dra_reports.status.waiting_jobs import ordering_queue
+from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.charges.device_measure import counts_for
+from dra_scheduling.charges.queue_limits import OVER_LIMIT
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE
+from dra_scheduling.gangs.empty_nodes import KnownRoom, too_large
+from dra_scheduling.jobs.job import GUEST_QUEUE, NON_PREEMPTIBLE_PRIORITY, Job, JobKey
+from dra_scheduling.model.crds.queue_views import ViewedJob, ViewedQueue
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import GPU, figure
+from dra_scheduling.queues.fair_shares import ShareTable
+
+MOST_JOBS = 1_000
+"""In one view, which is then about 100 kB."""
+MOST_SIZED = 100
+"""So many of them are compared with empty nodes and an empty queue."""
+
+
+class NamespaceLine(NamedTuple):
+    """The first waiting jobs of a namespace. By each of their queues: its length, and its first unlisted position."""
+
+    jobs: tuple[ViewedJob, ...] = ()
+    lengths: Mapping[str, int] = {}
+    unlisted: Mapping[str, int] = {}
+
+
+def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, NamespaceLine]:
+    """Return the line of each namespace in which a job waits."""
+    queues = {key: ordering_queue(cluster, one.job) for key, one in found.jobs.items() if one.position}
+    lengths, places, lines = Counter(queues.values()), found.places, {}
+    in_order = sorted(places, key=lambda key: (places[key].position, key))
+    known: KnownRoom = {}
+    tried_until = passed_over(cluster, found)
+
+    def viewed(number: int, key: JobKey) -> ViewedJob:
+        place, (job, _, pods) = places[key], found.jobs[key]
+        is_sized = number < MOST_SIZED and not place.expected_start
+        # The node that is launched for it may be larger than the present ones.
+        lacks_place = is_sized and not any(has_place_ahead(cluster, pod) for pod in pods)
+        size = too_large(cluster, pods[0], known) if lacks_place else None
+        return ViewedJob(
+            kind=key.kind,
+            name=key.name,
+            position=place.position,
+            expected_start=place.expected_start,
+            reserved_nodes=place.reserved_nodes[:SHOWN_NODES],
+            is_beyond_forecast=found.forecast.is_cut and not place.expected_start,
+            not_before="" if size else tried_until.get(key, ""),
+            above_quota=_above_quota_text(cluster, job, pods) if lacks_place else "",
+            too_large=size.text("it") if size else "",
+            excess=excess_text(cluster, job, pods) if is_sized else "",
+        )
+
+    for namespace, keys in grouped_by(in_order, lambda key: key.namespace).items():
+        jobs = starmap(viewed, enumerate(keys[:MOST_JOBS]))
+        unlisted = {queues[key]: places[key].position for key in reversed(keys[MOST_JOBS:])}
+        lines[namespace] = NamespaceLine(tuple(jobs), {queues[key]: lengths[queues[key]] for key in keys}, unlisted)
+    return lines
+
+
+def excess_text(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> str:
+    """Return in words a quota or limit that is too low even in an empty queue, else nothing.
+
+    Of the job's pending `pods`, only as many count as have to start together.
+    """
+    pods = _starting_together(cluster, job, pods)
+    if (one := cluster.limits.too_low_for(pods)) is None:
+        return ""
+    demand = cluster.charges.least_demand(pods)
+    wanted, bound = (figure(one.resource, amount) for amount in (demand[one.resource], one.bound))
+    text = f"it needs {wanted} {one.resource}, but queue {one.queue} has a"
+    if one.reason == OVER_LIMIT:
+        return f"{text} limit of {bound}"
+    who = f"{job.preemptibility} job" if job.preemptibility else f"job of priority {NON_PREEMPTIBLE_PRIORITY} or more"
+    return f"{text} quota of {bound}, and a {who} cannot borrow"
+
+
+def _above_quota_text(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> str:
+    """Return in words that the job needs more GPUs than its queue's whole quota, else nothing."""
+    if job.charged_queue not in cluster.queues.attached:
+        return ""
+    wanted = cluster.charges.least_demand(_starting_together(cluster, job, pods)).get(GPU, 0)
+    if wanted <= (quota := cluster.shares.current().deserved(job.queue).get(GPU, wanted)):
+        return ""
+    text = f"it needs {figure(GPU, wanted)} {GPU}, and queue {job.queue} has a quota of {figure(GPU, quota)}"
+    return f"{text}, so it must borrow, and jobs within their quotas go first"
+
+
+def _starting_together(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Sequence[Pod]:
+    return pods[: max(job.root.lacking(cluster.jobs.counts(job)), 1) if job.is_gang else 1]
+
+
+def gpu_resources(cluster: Cluster) -> tuple[str, ...]:
+    """Return the extended resources that count as GPUs only by the DeviceClass that serves them."""
+    gpu, classes = cluster.charges.gpu, cluster.classes
+    own = (one for name, one in classes.classes.items() if gpu.lists_class(name))
+    names = {name for one in own if (name := one.spec.extended_resource_name) and classes.serving(name) is one}
+    return tuple(sorted(name for name in names if not counts_for(gpu, name)))
+
+
+def is_line_outdated(shown: NamespaceLine, line: NamespaceLine, now: float, *, has_changed: bool) -> bool:
+    """Whether a line is worth a write. Unless the cluster `has_changed`, a start that is still ahead may move."""
+    if (shown.lengths, shown.unlisted, len(shown.jobs)) != (line.lengths, line.unlisted, len(line.jobs)):
+        return True
+
+    def differs(old: ViewedJob, new: ViewedJob) -> bool:
+        if old.not_before and new.not_before:
+            # It stays true while the forecast reaches further, until it has passed.
+            shown_end, end = (max(seconds_of(one.not_before), now) for one in (old, new))
+            is_true = abs(end - shown_end) <= LEAST_SHIFT or now < shown_end < end
+            new = replace(new, not_before=old.not_before) if is_true or not has_changed else new
+        if not (old.expected_start and new.expected_start) or old != replace(new, expected_start=old.expected_start):
+            return old != new
+        before, start = seconds_of(old.expected_start), seconds_of(new.expected_start)
+        # A start that has passed reads as "now", and stays right while the job is about to start.
+        return (has_changed or before < now) and abs(max(start, now) - max(before, now)) > LEAST_SHIFT
+
+    return any(map(differs, shown.jobs, line.jobs, strict=False))
+
+
+def viewed_queue(cluster: Cluster, name: str) -> ViewedQueue:
+    """Return the state of a queue without its line; only the name of one that has no quota to show."""
+    tree = cluster.queues
+    if not tree:
+        return ViewedQueue(name=NO_QUEUE)
+    if name not in tree.attached and name != GUEST_QUEUE:
+        return ViewedQueue(name=name)
+    table = cluster.shares.current()
+    cluster.charges.settle_protection()
+    return ViewedQueue(
+        name=name,
+        quota=figure(GPU, table.deserved(name).get(GPU, 0)),
+        limit=figure(GPU, tree.terms(name).allowance(GPU).limit),
+        fair_share=figure(GPU, table.fair_share(name).get(GPU, 0)),
+        allocated=figure(GPU, table.charges.charged(name).get(GPU, 0)),
+        borrowing=next(_borrowing(table, name), ""),
+        replicas_borrow=cluster.charges.protection.has_borrowing_replicas(name),
+        reclaim_min_runtime=int(tree.shortest_reclaim_min_runtime(name)),
+        preempt_min_runtime=int(tree.min_runtime(name, name)),
+        max_idle_time=int(tree.idle_times.get(name, (0,))[0]),
+    )
+
+
+def _borrowing(table: ShareTable, queue: str) -> Iterator[str]:
+    """Yield what the queue holds above its quota, and what its ancestors do whose children's quotas do not fit."""
+    for name in table.tree.path(queue):
+        quotas = table.deserved(name)
+        for resource, held in sorted(table.charges.staying(name).items(), key=lambda one: one[0] != GPU):
+            if held <= (quota := quotas.get(resource, held)):
+                continue
+            below = (table.deserved(one).get(resource, 0) for one in table.tree.children(name))
+            if name == queue or sum(below) > quota:
+                amounts = figure(resource, held), resource, figure(resource, quota)
+                yield "queue {} holds {} {} with a quota of {}".format(name, *amounts)

@@ -1,0 +1,1 @@
+"""What all reports are worded with: tables, names, and what is wrong with an input."""
