@@ -35,7 +35,7 @@ from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
 
-WAITING, RUNNING, FINISHED, WITHOUT_PODS = PHASES = ("waiting", "running", "finished", "empty")
+WAITING, RUNNING, FINISHED, FAILED, WITHOUT_PODS = PHASES = ("waiting", "running", "finished", "failed", "empty")
 MOST_INSERTED = 500
 FAULTY_DEVICE, NODE_DOWN = "Faulty device", "Node is down"
 _RANK = attrgetter("rank")
@@ -262,7 +262,7 @@ class JobSummaries:
         job = job or cluster.jobs.job_of(pods[0])
         pending = sorted(filter(cluster.is_pending, pods), key=lambda pod: pod.rank)
         placed = sum(cluster.placements.is_committed(pod.key) and not pod.is_finished for pod in pods)
-        phase = WAITING if pending else RUNNING if placed else FINISHED if pods else WITHOUT_PODS
+        phase = WAITING if pending else RUNNING if placed else _outcome(pods) if pods else WITHOUT_PODS
         since = min((pod.metadata.creation_timestamp for pod in pending), default=job.created)
         known = cluster.jobs.name_of(key)
         cause, message = self._why(key, pending) if pending else (None, "")
@@ -304,6 +304,12 @@ class JobSummaries:
         by_name = (each for name, each in extended_selectors(cluster, pod).items() if name not in offered)
         asked = (*claim_selectors(cluster, pod), *(() if one is None else (one,) for one in by_name))
         return all(any(map(exists, every)) for every in asked)
+
+
+def _outcome(pods: Sequence[Pod]) -> str:
+    """Return how a job has ended: by its youngest pods, since a later pod may be the retry of one that failed."""
+    _, has_failed = max((pod.metadata.creation_timestamp, pod.status.phase == "Failed") for pod in pods)
+    return FAILED if has_failed else FINISHED
 
 
 def _workload(cluster: Cluster, known: WorkloadName, pods: Sequence[Pod]) -> WorkloadName | None:

@@ -13,8 +13,8 @@ def _add_jobs(jobs: argparse.ArgumentParser) -> None:
     add_repeated(
         jobs,
         "--state",
-        choices=("degraded", "waiting", "running", "finished", "empty", "all"),
-        help="only the jobs in this state (may be repeated; default: all but finished and empty)",
+        choices=("degraded", "waiting", "running", "finished", "failed", "empty", "all"),
+        help="only the jobs in this state (may be repeated; finished includes failed; default: those that wait or run)",
     )
     add_view(jobs, "list only the jobs of this namespace", "jobs of a workload, pod or PodGroup")
     add_setting_flags(jobs, {"gpu", "scheduler_name", "opt_in", "quota_remainder", "shared_queues", *FAULT_SETTINGS})

@@ -26,7 +26,7 @@ from dra_reports.listings.job_list.workload_rows import (
     queue_test,
     workload_rows,
 )
-from dra_reports.listings.job_summaries import RUNNING, WAITING, job_summaries
+from dra_reports.listings.job_summaries import FAILED, FINISHED, RUNNING, WAITING, job_summaries
 from dra_reports.listings.nodeclaim_progress import age_text
 from dra_reports.listings.queue_positions import earliest_starts, position_fields, positions_of, start_text
 from dra_reports.snapshots.written_state import has_queues, why_no_position, written_reason
@@ -106,6 +106,7 @@ def _wanted(snapshot: CommandSnapshot) -> list[WorkloadRow]:
     if arguments.name and not rows:
         raise unknown_name("job or service", arguments.name, (one.whole.name for one in every))
     states = arguments.state or (("all",) if arguments.name else (WAITING, RUNNING))
+    states = (*states, FAILED) if FINISHED in states else states
     return [one for one in rows if "all" in states or any(map(one.is_in, states))]
 
 
