@@ -18,9 +18,10 @@ from dra_scheduling.charges.quota_position import quota_position
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import figure
-from dra_scheduling.queues.quota_waits import SEARCH_CUT, QuotaWait, QuotaWaitCause, stored_wait
+from dra_scheduling.queues.quota_waits import QuotaWait, QuotaWaitCase, QuotaWaitCause, stored_wait
 from dra_scheduling.victims.preemptor import waiting_preemptor
 from dra_scheduling.victims.settings import EvictionMode
 
@@ -104,7 +105,11 @@ def _by_period(_: Snapshot) -> dict[int, dict[str, QuotaWait]]:
 def _stored(snapshot: Snapshot, queue: Queue) -> QuotaWait | None:
     """Return what the scheduler has written, unless a pod that it names is known to be gone."""
     wait = stored_wait(queue.status)
-    return wait if wait and (snapshot.is_partial or all(map(snapshot.cluster.pod, wait.pods))) else None
+    return wait if wait and (snapshot.is_partial or all(_pods_in_the_way(snapshot.cluster, wait))) else None
+
+
+def _pods_in_the_way(cluster: Cluster, wait: QuotaWait) -> list[Pod | None]:
+    return [cluster.pod(ObjectKey(*one.partition("/")[::2])) for one in wait.pods]
 
 
 def _present(
@@ -112,7 +117,7 @@ def _present(
 ) -> QuotaWait | None:
     """Return the wait of the first of these jobs that has an obstacle, beginning with that of the `stored` one."""
     for job in sorted(jobs, key=lambda one: not (stored and one.name == stored.job)):
-        written = stored if stored and stored.job == job.name else None
+        written = stored if stored and stored.may_be_of(job.name) else None
         # Each shard decides on its own nodes, and this cluster has those of all.
         if written and snapshot.unchosen_shards:
             return written
@@ -127,11 +132,11 @@ def _present(
 def _knows_more(finder: QuotaObstacles, pod: Pod, stored: QuotaWait, found: QuotaWait) -> bool:
     """Whether the stored cause may still hold, for a reason that no object shows."""
     if stored.cause is QuotaWaitCause.EVICTION_REFUSED:
-        is_going = any(one.metadata.is_deleting for one in filter(None, map(finder.occupants.cluster.pod, stored.pods)))
+        is_going = any(one and one.metadata.is_deleting for one in _pods_in_the_way(finder.occupants.cluster, stored))
         return not is_going and found.cause in {QuotaWaitCause.UNKNOWN, QuotaWaitCause.GRACE_PERIOD}
     if found.cause is not QuotaWaitCause.UNKNOWN:
         return False
-    if found.detail == SEARCH_CUT or stored.cause in {QuotaWaitCause.FORMER_TERMS, QuotaWaitCause.UNKNOWN}:
+    if found.case is QuotaWaitCase.SEARCH_CUT or stored.cause in {QuotaWaitCause.FORMER_TERMS, QuotaWaitCause.UNKNOWN}:
         return True
     if (changes := _BY_SETTINGS.get(stored.cause)) is None:
         return False

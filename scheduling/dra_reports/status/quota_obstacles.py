@@ -42,21 +42,12 @@ from dra_scheduling.jobs.system_pods import is_agent
 from dra_scheduling.model.crds.holds import QUOTA, RESERVATION, Hold
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import CORDON_TAINT, Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, OWN_PODS, Amounts, figure
-from dra_scheduling.queues.quota_waits import (
-    CAN_USE_ONLY,
-    IN_MAINTENANCE,
-    LONGEST_DETAIL,
-    NOT_WORTH_A_MOVE,
-    SEARCH_CUT,
-    SO_FAR,
-    UNDEFINED_QUOTA,
-    QuotaWait,
-    QuotaWaitCause,
-)
+from dra_scheduling.queues.quota_waits import LONGEST_DETAIL, QuotaWait, QuotaWaitCase, QuotaWaitCause
 from dra_scheduling.queues.remainder import is_unwritten
 from dra_scheduling.queues.tree_repair import ROOT
 from dra_scheduling.state.assignments import OutOfBudget, Refused
@@ -73,12 +64,20 @@ from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 SHOWN, SEARCH_ATTEMPTS, FIRST_EMPTIED = 2, 3, 8
 ANY_LOSS = 1e9
 """A gain that is so many times as large covers the loss of any move."""
+IN_THE_WAY = "wherever it could run, pods that are within their quotas are in the way"
 UNAVAILABLE = (CORDON_TAINT, "node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 
 
 class _Obstacle(NamedTuple):
     cause: QuotaWaitCause
     detail: str
+    pods: Sequence[ObjectKey] = ()
+    """Those in the way, of which the detail names the first."""
+    case: QuotaWaitCase | None = None
+    protected_until: str = ""
+
+
+SEARCH_CUT = _Obstacle(QuotaWaitCause.UNKNOWN, "the search for room reached its limit", case=QuotaWaitCase.SEARCH_CUT)
 
 
 class _Room(NamedTuple):
@@ -117,9 +116,15 @@ class QuotaObstacles:
 
     def of(self, waiting: JobWithinQuota) -> QuotaWait:
         """Return why the job waits. The cause is `UNKNOWN` also for a job that is about to start or to evict."""
-        cause, detail = _decided(self.occupants.cluster, waiting) or self._tried(waiting)
-        detail = self.occupants.cluster.jobs.named(detail)
-        return QuotaWait(job=waiting.name, cause=cause, detail=shortened(detail, LONGEST_DETAIL))
+        found = _decided(self.occupants.cluster, waiting) or self._tried(waiting)
+        return QuotaWait(
+            job=waiting.name,
+            cause=found.cause,
+            detail=shortened(self.occupants.cluster.jobs.named(found.detail), LONGEST_DETAIL),
+            case=found.case,
+            pods=tuple(_names(found.pods)[:SHOWN]),
+            protected_until=found.protected_until,
+        )
 
     def _tried(self, waiting: JobWithinQuota) -> _Obstacle:
         with ExitStack() as lifted:
@@ -155,8 +160,16 @@ def _decided(cluster: Cluster, waiting: JobWithinQuota) -> _Obstacle | None:
     return refusal or _terminating(victims)
 
 
-def _named(pods: Iterable[Pod]) -> str:
-    names = sorted({str(pod.key) for pod in pods})
+def _keys(pods: Iterable[Occupant]) -> list[ObjectKey]:
+    return [one.pod.key for one in pods]
+
+
+def _names(pods: Iterable[ObjectKey]) -> list[str]:
+    return sorted(set(map(str, pods)))
+
+
+def _named(pods: Iterable[ObjectKey]) -> str:
+    names = _names(pods)
     return f"pod{'s' * (len(names) > 1)} {in_short(names, SHOWN)}"
 
 
@@ -165,17 +178,16 @@ def _terminating(pods: Sequence[Pod]) -> _Obstacle:
         return _Obstacle(
             QuotaWaitCause.GRACE_PERIOD, "pods that have ended still have to release their claims or volumes"
         )
-    end = max(pod.metadata.deletion_timestamp for pod in pods)
-    return _Obstacle(
-        QuotaWaitCause.GRACE_PERIOD, f"{_named(pods)} must terminate first{end and f', which is due by {end}'}"
-    )
+    end, keys = max(pod.metadata.deletion_timestamp for pod in pods), [pod.key for pod in pods]
+    detail = f"{_named(keys)} must terminate first{end and f', which is due by {end}'}"
+    return _Obstacle(QuotaWaitCause.GRACE_PERIOD, detail, keys)
 
 
 def _refused_eviction(refusals: RefusedEvictions, pods: Iterable[Pod]) -> _Obstacle | None:
     for pod in sorted(pods, key=lambda one: one.key):
         if (last := refusals.of(pod.metadata.uid)).count:
             return _Obstacle(
-                QuotaWaitCause.EVICTION_REFUSED, f"the eviction of pod {pod.key} was refused: {last.answer}"
+                QuotaWaitCause.EVICTION_REFUSED, f"the eviction of pod {pod.key} was refused: {last.answer}", [pod.key]
             )
     return None
 
@@ -183,7 +195,8 @@ def _refused_eviction(refusals: RefusedEvictions, pods: Iterable[Pod]) -> _Obsta
 def _budget(budgets: PodBudgets, pods: Sequence[Pod]) -> _Obstacle | None:
     refusals = budgets.refusals(sorted(pods, key=lambda one: one.key))
     return next(
-        (_Obstacle(QuotaWaitCause.DISRUPTION_BUDGET, f"pod {key} is {why}") for key, why in refusals.items()), None
+        (_Obstacle(QuotaWaitCause.DISRUPTION_BUDGET, f"pod {key} is {why}", [key]) for key, why in refusals.items()),
+        None,
     )
 
 
@@ -238,7 +251,7 @@ class _Trial:
         if not excess and (found := self._first_of(self._without_other_way, *held_by)):
             return found
         tainted = () if excess else self._free_behind_taints()
-        too_dear = "" if excess else self._too_dear_move()
+        too_dear = None if excess else self._too_dear_move()
         if not (excess or too_dear) and (excess := self._excess_of_usable()):
             excess = excess._replace(detail=excess.detail + _behind_taints(tainted))
         if (refusal := (emptied := self._when_empty()).refusal) is not None:
@@ -246,24 +259,28 @@ class _Trial:
                 return _Obstacle(QuotaWaitCause.NO_SUITABLE_NODE, f"it would not fit on empty nodes: {refusal.message}")
             self._is_cut = True
         if excess or self._is_cut:
-            return excess or _Obstacle(QuotaWaitCause.UNKNOWN, SEARCH_CUT)
-        detail = "wherever it could run, pods that are within their quotas are in the way"
-        detail += f", and moving {too_dear}" if too_dear else ", and cannot be moved"
-        nodes = set() if too_dear else {one.node for one in emptied.assignments}
-        if near := [one for one in self._evicted if one.node in nodes and not self._leaves(one)]:
-            detail += f", such as {_named(one.pod for one in self._with_devices.intersection(near) or near)}"
-        return _Obstacle(QuotaWaitCause.FRAGMENTATION, detail + _behind_taints(tainted))
+            return excess or SEARCH_CUT
+        found = too_dear or self._unmoved({one.node for one in emptied.assignments})
+        return found._replace(detail=found.detail + _behind_taints(tainted))
 
-    def _too_dear_move(self) -> str:
-        """Return the pods whose move would make room and why they stay, if that is only for the work they lose."""
+    def _unmoved(self, nodes: Collection[str]) -> _Obstacle:
+        near = [one for one in self._evicted if one.node in nodes and not self._leaves(one)]
+        keys = _keys(self._with_devices.intersection(near) or near)
+        detail = f"{IN_THE_WAY}, and cannot be moved" + (f", such as {_named(keys)}" if keys else "")
+        return _Obstacle(QuotaWaitCause.FRAGMENTATION, detail, keys)
+
+    def _too_dear_move(self) -> _Obstacle | None:
+        """Return the pods whose move would make room, if they stay only for the work that they would lose."""
         if self._is_cut or not self._settings.consolidation or self._prohibition():
-            return ""
+            return None
         will_gain, room = self._retry_at < inf, self._room(gain_factor=ANY_LOSS)
         # The cause is known, whether or not this search reached its limit.
         self._is_cut = False
-        if room is None or not room.running:
-            return ""
-        return f"{_named(one.pod for one in room.running)} {NOT_WORTH_A_MOVE}{SO_FAR * will_gain}"
+        if room is None or not (keys := _keys(room.running)):
+            return None
+        detail = f"{IN_THE_WAY}, and moving {_named(keys)} would lose more work than it gains{' so far' * will_gain}"
+        case = QuotaWaitCase.NOT_YET_WORTH_A_MOVE if will_gain else QuotaWaitCase.NOT_WORTH_A_MOVE
+        return _Obstacle(QuotaWaitCause.FRAGMENTATION, detail, keys, case)
 
     @property
     def _passing(self) -> tuple[Callable[[], _Blame | None], ...]:
@@ -382,12 +399,12 @@ class _Trial:
         refusals = budgets_left(self._cluster).refusals(one.pod for one in drained)
         for unit in grouped_by(drained, lambda one: one.uid if one.job.is_evicted_singly else one.job.key).values():
             if key := next((one.pod.key for one in unit if one.pod.key in refusals), None):
-                kept = _Obstacle(QuotaWaitCause.DISRUPTION_BUDGET, f"pod {key} of a drained queue is {refusals[key]}")
-                self._undrained |= dict.fromkeys(unit, kept)
+                detail = f"pod {key} of a drained queue is {refusals[key]}"
+                self._undrained |= dict.fromkeys(unit, _Obstacle(QuotaWaitCause.DISRUPTION_BUDGET, detail, [key]))
 
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
-            detail = f"{_named(one.pod for one in pods)} of a drained queue must terminate first"
-            return _Obstacle(QuotaWaitCause.GRACE_PERIOD, detail)
+            detail = f"{_named(_keys(pods))} of a drained queue must terminate first"
+            return _Obstacle(QuotaWaitCause.GRACE_PERIOD, detail, _keys(pods))
 
         gone = self._remove(lambda one: self._leaves(one) and not one.is_leaving)
         return gone and (lambda room: blame(gone(room)))
@@ -419,8 +436,9 @@ class _Trial:
 
         def blame(room: _Room) -> _Obstacle:
             above = (name for one in room.victims for name in tree.path(one.job.queue) if name in doubted)
-            detail = f"queue {next(above, min(doubted))} {UNDEFINED_QUOTA}, and keeps as many devices"
-            return _Obstacle(QuotaWaitCause.PROTECTED_ABOVE_QUOTA, detail)
+            queue = next(above, min(doubted))
+            detail = f"queue {queue} has a quota of a name that no Queue defines, and keeps as many devices"
+            return _Obstacle(QuotaWaitCause.PROTECTED_ABOVE_QUOTA, detail, case=QuotaWaitCase.UNDEFINED_QUOTA)
 
         return blame
 
@@ -432,7 +450,8 @@ class _Trial:
 
         def blame(room: _Room) -> _Obstacle:
             until, pod = max((backoff.spared_until((one.pod,)), one.pod.key) for one in room.victims)
-            return _Obstacle(QuotaWaitCause.EVICTION_BACKOFF, f"pod {pod} was {spared_message(until)}")
+            detail = f"pod {pod} was {spared_message(until)}"
+            return _Obstacle(QuotaWaitCause.EVICTION_BACKOFF, detail, [pod], protected_until=time_of(until))
 
         return self._of_victims(blame)
 
@@ -458,7 +477,8 @@ class _Trial:
         def blame(room: _Room) -> _Obstacle:
             last = max(room.running, key=end_of)
             detail = f"pod {last.pod.key} is within the minimum runtime of queue {last.job.queue}"
-            return _Obstacle(QuotaWaitCause.MIN_RUNTIME, f"{detail} until {time_of(end_of(last))}")
+            end = time_of(end_of(last))
+            return _Obstacle(QuotaWaitCause.MIN_RUNTIME, f"{detail} until {end}", [last.pod.key], protected_until=end)
 
         return self._of_victims(blame)
 
@@ -503,8 +523,9 @@ class _Trial:
 
         def blame(room: _Room) -> _Obstacle:
             node = min(room.nodes.intersection(planned.by_node) or planned.by_node)
-            state = IN_MAINTENANCE if planned.is_under_way(node) else "has a maintenance"
-            return _Obstacle(QuotaWaitCause.MAINTENANCE, f"node {node} {state} {planned.by_node[node]}")
+            case = QuotaWaitCase.IN_MAINTENANCE if planned.is_under_way(node) else None
+            detail = f"node {node} {'is in its' if case else 'has a'} maintenance {planned.by_node[node]}"
+            return _Obstacle(QuotaWaitCause.MAINTENANCE, detail, case=case)
 
         return blame
 
@@ -572,8 +593,8 @@ class _Trial:
             if kept + self._demand[name] > usable.amount:
                 quotas = _quotas_text(name, sum(self._table.deserved(one)[name] for one in leaves))
                 part = f"{figure(name, usable.amount)} of the cluster's {figure(name, capacity)}"
-                detail = f"the {name} quotas {quotas}, but {CAN_USE_ONLY} {part}"
-                return _Obstacle(QuotaWaitCause.QUOTAS_EXCEED_CLUSTER, detail)
+                detail = f"the {name} quotas {quotas}, but the job can use only {part}"
+                return _Obstacle(QuotaWaitCause.QUOTAS_EXCEED_CLUSTER, detail, case=QuotaWaitCase.UNUSABLE_DEVICES)
         return None
 
     def _borrowed(self, leaf: str, resource: str) -> int:
@@ -604,11 +625,11 @@ class _Trial:
                 closing += (one for one in kept if one.gain.get(way))
 
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
-            nodes, named = in_short(sorted({one.node for one in pods}), SHOWN), _named(one.pod for one in pods)
+            nodes, named = in_short(sorted({one.node for one in pods}), SHOWN), _named(_keys(pods))
             detail = (
                 f"node {nodes} has both a device plugin and DRA, and the one that the job does not use serves {named}"
             )
-            return _Obstacle(QuotaWaitCause.ANNOUNCED_TWICE, detail)
+            return _Obstacle(QuotaWaitCause.ANNOUNCED_TWICE, detail, _keys(pods))
 
         gone = self._remove(set(closing).__contains__)
         return gone and (lambda room: blame(gone(room)))
@@ -630,10 +651,8 @@ class _Trial:
         why = "from pods older than DRA_QUOTA_REMAINDER" if tree.has_remainder else "with DRA_QUOTA_REMAINDER off"
 
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
-            detail = (
-                f"its room is held without a quota by {_named(one.pod for one in pods)}, and cannot be reclaimed {why}"
-            )
-            return _Obstacle(QuotaWaitCause.FORMER_TERMS, detail)
+            detail = f"its room is held without a quota by {_named(_keys(pods))}, and cannot be reclaimed {why}"
+            return _Obstacle(QuotaWaitCause.FORMER_TERMS, detail, _keys(pods))
 
         return gone and (lambda room: blame(gone(room)))
 
@@ -645,9 +664,11 @@ class _Trial:
             return is_kept and self._is_above(staying(one.job.queue), one.job.queue)
 
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
-            held = f"its room is held by {_named(one.pod for one in pods)}"
+            held = f"its room is held by {_named(_keys(pods))}"
             return _Obstacle(
-                QuotaWaitCause.FORMER_TERMS, f"{held}, and cannot be reclaimed from pods older than DRA_GPU"
+                QuotaWaitCause.FORMER_TERMS,
+                f"{held}, and cannot be reclaimed from pods older than DRA_GPU",
+                _keys(pods),
             )
 
         gone = self._remove(is_spared) if recounts else None
@@ -670,8 +691,8 @@ class _Trial:
             return bool(stays) and is_above(one.job.queue)
 
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
-            detail = f"{_named(one.pod for one in pods)} may not be evicted, although protected pods exceed the quota"
-            return _Obstacle(QuotaWaitCause.PROTECTED_ABOVE_QUOTA, detail)
+            detail = f"{_named(_keys(pods))} may not be evicted, although protected pods exceed the quota"
+            return _Obstacle(QuotaWaitCause.PROTECTED_ABOVE_QUOTA, detail, _keys(pods))
 
         gone = self._remove(is_in_the_way)
         return gone and (lambda room: blame(gone(room)))
@@ -680,7 +701,7 @@ class _Trial:
         def blame(pods: Sequence[Occupant]) -> _Obstacle:
             others = in_short(sorted({one.job.admitted_by or one.pod.spec.scheduler_name for one in pods}), SHOWN)
             return _Obstacle(
-                QuotaWaitCause.OTHER_SCHEDULER, f"its room is held by {_named(x.pod for x in pods)} of {others}"
+                QuotaWaitCause.OTHER_SCHEDULER, f"its room is held by {_named(_keys(pods))} of {others}", _keys(pods)
             )
 
         gone = self._remove(_is_of_others)

@@ -106,6 +106,7 @@ def queue_status(figures: QueueFigures, before: QueueStatus, now: str, gpu_setti
         fair_share=quantities(figures.fair_share),
         conditions=conditions,
         users=before.users,
+        within_quota=before.within_quota,
         gpus=replace(ShownGPUs(*gpus), setting=gpu_setting, quota=quota, limit=limit, models=models),
     )
 

@@ -11,8 +11,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.short_texts import shortened
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
-from dra_scheduling.model.crds.queues import QueueStatus
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.crds.queues import QueueStatus, StoredQuotaWait
 
 WAITING_WITHIN_QUOTA = "WaitingWithinQuota"
 """The condition of a Queue. It is absent unless it is true."""
@@ -20,13 +19,6 @@ PATIENCE_SECONDS = 300.0
 """The scheduler reports a job that has waited within quota for so long."""
 LONGEST_DETAIL = 400
 EXPECTED_START = "expected to start by"
-IN_MAINTENANCE = "is in its maintenance"
-SEARCH_CUT = "the search for room reached its limit"
-CAN_USE_ONLY = "the job can use only"
-UNDEFINED_QUOTA = "has a quota of a name that no Queue defines"
-NOT_WORTH_A_MOVE, SO_FAR = "would lose more work than it gains", " so far"
-_END = re.compile(r" until (\S+Z)$")
-_PODS = re.compile(r"\bpods? ((?:[a-z0-9-]+/[a-z0-9.-]*[a-z0-9](?:, | and )?)+)")
 _WAITS, _ON_POD = " waits within quota: ", "; waits within quota: "
 _CAUSE_ON_POD = re.compile(rf"{_ON_POD}(\w+)$")
 
@@ -64,6 +56,17 @@ class QuotaWaitCause(StrEnum):
         return _REMEDIES[self]
 
 
+class QuotaWaitCase(StrEnum):
+    """What narrows a cause down."""
+
+    IN_MAINTENANCE = "InMaintenance"
+    UNUSABLE_DEVICES = "UnusableDevices"
+    UNDEFINED_QUOTA = "UndefinedQuota"
+    NOT_YET_WORTH_A_MOVE = "NotYetWorthAMove"
+    NOT_WORTH_A_MOVE = "NotWorthAMove"
+    SEARCH_CUT = "SearchCut"
+
+
 _REMEDIES = {
     QuotaWaitCause.QUOTAS_EXCEED_CLUSTER: "set quotas of that resource that fit the cluster, or add nodes",
     QuotaWaitCause.QUOTAS_EXCEED_PARENT: "raise the parent's quota, or lower those of its children",
@@ -89,14 +92,17 @@ _REMEDIES = {
     QuotaWaitCause.NEW_NODE: "wait, or check the progress of the NodeClaim",
     QuotaWaitCause.UNKNOWN: "read the pod's message, and report a bug if it names no cause",
 }
-_NARROWER_REMEDIES = {
-    IN_MAINTENANCE: "wait for its end",
-    CAN_USE_ONLY: "lower the quotas to what it can use, set quotas by model, or add devices that suit it",
-    UNDEFINED_QUOTA: "correct that name, or define it",
-    NOT_WORTH_A_MOVE + SO_FAR: "wait, since those pods are moved once the idle devices cost more than the move",
-    NOT_WORTH_A_MOVE: "wait for those pods to end, or set quotas by model or in whole nodes",
+_NARROWER_REMEDIES: dict[QuotaWaitCase | None, str] = {
+    QuotaWaitCase.IN_MAINTENANCE: "wait for its end",
+    QuotaWaitCase.UNUSABLE_DEVICES: (
+        "lower the quotas to what it can use, set quotas by model, or add devices that suit it"
+    ),
+    QuotaWaitCase.UNDEFINED_QUOTA: "correct that name, or define it",
+    QuotaWaitCase.NOT_YET_WORTH_A_MOVE: (
+        "wait, since those pods are moved once the idle devices cost more than the move"
+    ),
+    QuotaWaitCase.NOT_WORTH_A_MOVE: "wait for those pods to end, or set quotas by model or in whole nodes",
 }
-"""By a phrase of the detail, which is all that a Queue stores besides the cause. The first that is found counts."""
 _PASSING = {
     QuotaWaitCause.MIN_RUNTIME,
     QuotaWaitCause.GRACE_PERIOD,
@@ -104,57 +110,56 @@ _PASSING = {
     QuotaWaitCause.EARLIER_JOB,
     QuotaWaitCause.HELD_ROOM,
     QuotaWaitCause.NEW_NODE,
-    IN_MAINTENANCE,
-    NOT_WORTH_A_MOVE + SO_FAR,
-    NOT_WORTH_A_MOVE,
+    QuotaWaitCase.IN_MAINTENANCE,
+    QuotaWaitCase.NOT_YET_WORTH_A_MOVE,
+    QuotaWaitCase.NOT_WORTH_A_MOVE,
 }
-"""The causes and phrases whose first remedy is to wait."""
+"""The causes and cases whose first remedy is to wait."""
 _BY_REASON = {one.value: one for one in QuotaWaitCause}
+_CASES = {one.value: one for one in QuotaWaitCase}
 
 
 class QuotaWait(Value, frozen=True, kw_only=True, omit_defaults=False):
-    """A job that waits within quota, by the name that its user knows. `detail` says who or what is in its way."""
+    """A job that waits within quota, by the name that its user knows. `detail` says who or what is in its way.
+
+    Where only the condition is stored, as by an older scheduler or in KAI's CRD, `job` is empty and `detail` is the
+    whole message.
+    """
 
     job: str
     cause: QuotaWaitCause
     detail: str
+    case: QuotaWaitCase | None = None
+    pods: tuple[str, ...] = ()
+    """The pods that the detail names as being in the way, as `NAMESPACE/NAME`."""
+    protected_until: str = ""
+    """When the job's victims lose their minimum runtime or back-off (RFC 3339); empty for any other cause."""
 
     @property
     def remedy(self) -> str:
-        """What removes the cause, as far as the detail allows it."""
-        return _NARROWER_REMEDIES.get(self._phrase, self.cause.remedy)
+        """What removes the cause."""
+        return _NARROWER_REMEDIES.get(self.case, self.cause.remedy)
 
     @property
     def passes_with_time(self) -> bool:
         """Whether the first remedy is to wait."""
-        return (self._phrase or self.cause) in _PASSING
+        return (self.case if self.case in _NARROWER_REMEDIES else self.cause) in _PASSING
 
-    @property
-    def _phrase(self) -> str:
-        return next((one for one in _NARROWER_REMEDIES if one in self.detail), "")
-
-    @property
-    def pods(self) -> list[ObjectKey]:
-        """The pods that the detail names first, as being in the way."""
-        names = found[1].replace(",", " ").split() if (found := _PODS.search(self.detail)) else ()
-        return [ObjectKey(*one.split("/", 1)) for one in names if "/" in one]
-
-    @property
-    def protected_until(self) -> str:
-        """When the job's victims lose their minimum runtime or back-off (RFC 3339); empty for any other cause."""
-        is_timed = self.cause in {QuotaWaitCause.MIN_RUNTIME, QuotaWaitCause.EVICTION_BACKOFF}
-        return found[1] if is_timed and (found := _END.search(self.detail)) else ""
+    def may_be_of(self, job: str) -> bool:
+        """Whether it is about the job of that name, or does not say which."""
+        return self.job in {job, ""}
 
     def __str__(self) -> str:
-        return f"{self.job}{_WAITS}{self.detail}"
+        return f"{self.job}{_WAITS}{self.detail}" if self.job else self.detail
 
 
 def with_wait(status: QueueStatus, wait: QuotaWait | None, now: str) -> QueueStatus:
     """Return a Queue's status with this wait, or without any. `now` is RFC 3339 text."""
     if wait is None:
-        return replace(status, conditions=without_condition(status.conditions, WAITING_WITHIN_QUOTA))
+        return replace(status, conditions=without_condition(status.conditions, WAITING_WITHIN_QUOTA), within_quota=None)
     condition = Condition(WAITING_WITHIN_QUOTA, "True", wait.cause.value, str(wait), now)
-    return replace(status, conditions=with_condition(status.conditions, condition))
+    fields = StoredQuotaWait(wait.job, wait.detail, str(wait.case or ""), wait.pods, wait.protected_until)
+    return replace(status, conditions=with_condition(status.conditions, condition), within_quota=fields)
 
 
 def stored_wait(status: QueueStatus) -> QuotaWait | None:
@@ -162,8 +167,20 @@ def stored_wait(status: QueueStatus) -> QuotaWait | None:
     found = condition_of(status.conditions, WAITING_WITHIN_QUOTA)
     if found is None or not found.is_true:
         return None
-    job, _, detail = found.message.partition(_WAITS)
-    return QuotaWait(job=job, cause=_BY_REASON.get(found.reason, QuotaWaitCause.UNKNOWN), detail=detail)
+    fields = status.within_quota or StoredQuotaWait(detail=found.message)
+    return QuotaWait(
+        job=fields.job,
+        cause=_BY_REASON.get(found.reason, QuotaWaitCause.UNKNOWN),
+        detail=fields.detail,
+        case=_CASES.get(fields.case),
+        pods=fields.pods,
+        protected_until=fields.protected_until,
+    )
+
+
+def read_alike(one: QuotaWait | None, other: QuotaWait | None) -> bool:
+    """Whether two waits make the same condition, which is all that KAI's CRD keeps."""
+    return one is other if one is None or other is None else (one.cause, str(one)) == (other.cause, str(other))
 
 
 def with_cause(message: str, cause: QuotaWaitCause | None, room: int) -> str:

@@ -29,27 +29,29 @@ WORLD = {
         "job": {"gpus": 4, "by": "plugin", "queue": "b"},
     },
 }
-BUDGET = {
-    "job": "Pod default/job",
+JOB = {"job": "Pod default/job", "case": None, "pods": [], "protectedUntil": ""}
+BUDGET = JOB | {
+    "pods": ["default/x"],
     "cause": "DisruptionBudget",
     "detail": "pod default/x is protected by PodDisruptionBudget default/all",
 }
-OFF = {"job": "Pod default/job", "cause": "EvictionOff", "detail": "it needs an eviction, and DRA_EVICTION is off"}
+OFF = JOB | {"cause": "EvictionOff", "detail": "it needs an eviction, and DRA_EVICTION is off"}
 EXCESS = OFF | {"cause": "QuotasExceedCluster", "detail": "the gpu quotas add up to 16, but the cluster has 8"}
-REFUSED = OFF | {"cause": "EvictionRefused", "detail": "the eviction of pod default/x was refused: denied"}
+REFUSED = BUDGET | {"cause": "EvictionRefused", "detail": "the eviction of pod default/x was refused: denied"}
 
 
 def of_gone_pod(wait):
-    return wait | {"detail": wait["detail"].replace("default/x", "default/gone")}
+    return wait | {"detail": wait["detail"].replace("default/x", "default/gone"), "pods": ["default/gone"]}
 
 
-def manifests(change=None, stored=None):
+def manifests(change=None, stored=None, *, has_fields=True):
     found = list(gpu_manifests(merged(WORLD, change or {})))
     for one in found if stored else ():
         if (one["kind"], one["metadata"]["name"]) == ("Queue", "b"):
             message = f"{stored['job']} waits within quota: {stored['detail']}"
             condition = {"type": "WaitingWithinQuota", "status": "True", "reason": stored["cause"], "message": message}
-            one["status"] = {"conditions": [condition]}
+            fields = {key: value for key, value in stored.items() if value and key != "cause"}
+            one["status"] = {"conditions": [condition]} | ({"withinQuota": fields} if has_fields else {})
     return found
 
 
@@ -87,6 +89,14 @@ def test_queues_and_explain_agree_on_what_holds_now_unless_only_the_scheduler_ca
 
     assert [one.get("withinQuota") for one in queues] == [None, wait]
     assert explained["wait"]["withinQuota"] == wait
+
+
+def test_what_only_the_scheduler_can_know_is_shown_as_it_is_where_only_the_condition_is_stored():
+    found = manifests({"budgets": {"all": 1}}, OFF, has_fields=False)
+
+    queues = json.loads(output(found, "queues", "-o", "json"))
+
+    assert queues[1]["withinQuota"] == OFF | {"job": "", "detail": f"{OFF['job']} waits within quota: {OFF['detail']}"}
 
 
 def test_the_tables_have_the_cause_and_its_remedy():

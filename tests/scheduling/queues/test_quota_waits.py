@@ -7,13 +7,10 @@ import yaml
 from msgspec.structs import replace
 
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.crds.queues import QueueStatus
+from dra_scheduling.model.crds.queues import QueueStatus, StoredQuotaWait
 from dra_scheduling.queues.quota_waits import (
-    CAN_USE_ONLY,
-    IN_MAINTENANCE,
-    NOT_WORTH_A_MOVE,
-    SO_FAR,
     QuotaWait,
+    QuotaWaitCase,
     QuotaWaitCause,
     stored_cause,
     stored_wait,
@@ -30,7 +27,9 @@ START = "expected to start by 2026-05-04T15:00:00Z"
 
 def test_a_status_gives_its_wait_back_and_keeps_its_time_while_any_job_waits():
     valid = QueueStatus(conditions=(Condition("Valid", "True"),))
-    other = replace(WAIT, cause=QuotaWaitCause.GRACE_PERIOD)
+    other = replace(
+        WAIT, cause=QuotaWaitCause.UNKNOWN, case=QuotaWaitCase.SEARCH_CUT, pods=("a/x",), protected_until="t"
+    )
 
     status = with_wait(with_wait(valid, WAIT, "first"), other, "later")
 
@@ -48,10 +47,17 @@ def test_a_column_of_kubectl_shows_the_cause():
     assert written["reason"] == "MinRuntime"
 
 
-def test_the_cause_of_a_later_release_is_unknown():
-    status = QueueStatus(conditions=(Condition("WaitingWithinQuota", "True", "Sunspots", str(WAIT)),))
+def test_the_cause_and_the_case_of_a_later_release_are_unknown():
+    condition = Condition("WaitingWithinQuota", "True", "Sunspots", str(WAIT))
+    status = QueueStatus(conditions=(condition,), within_quota=StoredQuotaWait(WAIT.job, WAIT.detail, "Flare"))
 
     assert stored_wait(status) == replace(WAIT, cause=QuotaWaitCause.UNKNOWN)
+
+
+def test_a_condition_without_the_fields_is_shown_as_it_is():
+    found = stored_wait(replace(with_wait(QueueStatus(), WAIT, "now"), within_quota=None))
+
+    assert (found.job, found.cause, found.detail, str(found)) == ("", WAIT.cause, str(WAIT), str(WAIT))
 
 
 @pytest.mark.parametrize(
@@ -71,8 +77,8 @@ def test_a_message_gives_way_from_its_end_but_keeps_its_cause_and_start(message,
 
 
 @pytest.mark.parametrize("cause", QuotaWaitCause)
-@pytest.mark.parametrize("detail", ["", IN_MAINTENANCE, CAN_USE_ONLY, NOT_WORTH_A_MOVE, NOT_WORTH_A_MOVE + SO_FAR])
-def test_a_wait_passes_with_time_if_its_first_remedy_is_to_wait(cause, detail):
-    wait = QuotaWait(job="j", cause=cause, detail=detail)
+@pytest.mark.parametrize("case", [None, *QuotaWaitCase])
+def test_a_wait_passes_with_time_if_its_first_remedy_is_to_wait(cause, case):
+    wait = QuotaWait(job="j", cause=cause, detail="", case=case)
 
     assert wait.passes_with_time is wait.remedy.startswith("wait")

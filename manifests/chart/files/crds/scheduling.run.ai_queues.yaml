@@ -296,6 +296,28 @@ spec:
                       additionalProperties:
                         type: object
                         additionalProperties: {type: number, minimum: 0}
+                withinQuota:
+                  description: While the condition WaitingWithinQuota is true, its message in fields.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  properties:
+                    job:
+                      description: The job that waits.
+                      type: string
+                    detail:
+                      description: Who or what is in its way, for people.
+                      type: string
+                    case:
+                      description: One word that narrows the condition's reason down, if any does.
+                      type: string
+                    pods:
+                      description: The first pods in its way, as NAMESPACE/NAME.
+                      type: array
+                      items: {type: string}
+                    protectedUntil:
+                      description: When those pods lose their minimum runtime or back-off.
+                      type: string
+                      format: date-time
                 conditions:
                   description: Valid, Orphan, OverQuota, and while it is true, WaitingWithinQuota.
                   type: array

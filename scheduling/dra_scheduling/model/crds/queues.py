@@ -106,6 +106,16 @@ class UserUsage(Value, frozen=True):
     average: dict[str, dict[str, float]] = {}
 
 
+class StoredQuotaWait(Value, frozen=True):
+    """The job of the condition `WaitingWithinQuota`, and what is in its way. The cause is that condition's reason."""
+
+    job: str = ""
+    detail: str = ""
+    case: str = ""
+    pods: tuple[str, ...] = ()
+    protected_until: str = ""
+
+
 class QueueStatus(Value, frozen=True):
     """The figures of a queue together with its descendants, by resource."""
 
@@ -117,6 +127,7 @@ class QueueStatus(Value, frozen=True):
     conditions: tuple[Condition, ...] = ()
     gpus: ShownGPUs | None = None
     users: UserUsage | None = None
+    within_quota: StoredQuotaWait | None = None
 
 
 class Queue(ClusterScopedObject, frozen=True):

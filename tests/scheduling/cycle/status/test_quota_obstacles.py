@@ -1,5 +1,6 @@
 """Each cause of a wait within quota is named where it is the only obstacle, and finding it changes nothing."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -74,6 +75,10 @@ def test_the_only_obstacle_is_named_and_without_it_the_job_gets_room(case):
     found = waits(loop)["b"]
 
     assert (found.cause.value, case.get("detail", "") in found.detail) == (case["cause"], True), found
+    named = re.search(r"\bpods? (default/[-\w]+)(?:, (default/[-\w]+))?", found.detail)
+    assert found.pods == (tuple(filter(None, named.groups())) if named else ())
+    is_timed = found.cause in {QuotaWaitCause.MIN_RUNTIME, QuotaWaitCause.EVICTION_BACKOFF}
+    assert found.protected_until == (found.detail.rpartition(" until ")[2] if is_timed else "")
     assert "mended" not in case or gets_room(loop_of(case["world"], case["mended"]))
 
 

@@ -13,7 +13,7 @@ from dra_cases.victim_worlds import VictimWorld
 from dra_reports.status.jobs_within_quota import jobs_within_quota
 from dra_reports.status.quota_obstacles import quota_obstacles
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.queues.quota_waits import SEARCH_CUT, QuotaWaitCause
+from dra_scheduling.queues.quota_waits import QuotaWaitCase, QuotaWaitCause
 from dra_scheduling.victims import actions
 from dra_scheduling.victims.search import allowances
 from dra_scheduling.victims.search.domain_search import DomainSearch
@@ -214,7 +214,7 @@ def test_a_search_that_gave_up_says_so(monkeypatch):
     world = played(world_of(["bbcc", "bbbb", "cccc"], {"b": 2, "c": 2}, 2))
 
     assert "no victims found within the search limit" in world.says["h-00"]
-    assert (cause_of(world).cause, cause_of(world).detail) == (QuotaWaitCause.UNKNOWN, SEARCH_CUT)
+    assert (cause_of(world).cause, cause_of(world).case) == (QuotaWaitCause.UNKNOWN, QuotaWaitCase.SEARCH_CUT)
 
 
 def test_fragmentation_is_blamed_once_every_set_is_ruled_out():

@@ -94,10 +94,15 @@ class QuotaWaitSampler:
         self._publish(overdue)
 
     def _take_over(self, found: Mapping[str, Sequence[JobWithinQuota]]) -> None:
-        """Go on with what an earlier leader has written, as far as those jobs still wait."""
+        """Go on with what an earlier leader has written, as far as those jobs still wait.
+
+        A wait that names no job stays, as that of the queue's oldest one, until the cause of that job is found.
+        """
         for name, some in found.items():
             wait = stored_wait(self.cluster.queues.objects[name].status)
-            if wait and (waiting := next((one for one in some if one.name == wait.job), None)):
+            meant = (one for one in some if wait and wait.may_be_of(one.name))
+            waiting = min(meant, key=lambda one: one.pods[0].metadata.creation_timestamp, default=None)
+            if wait and waiting:
                 self._shown[name], self._since[waiting.key] = _Shown(wait, waiting, -math.inf), -math.inf
 
     def _first(self, jobs: Sequence[JobWithinQuota], now: float) -> JobWithinQuota | None:

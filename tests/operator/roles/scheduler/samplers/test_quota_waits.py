@@ -1,6 +1,7 @@
 """Causes are looked for rarely, for one job of a queue, and in a large cluster in the background."""
 
 import pytest
+from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import cluster_of, objects
@@ -8,7 +9,7 @@ from dra_operator.metrics import QUEUE_WAITING_WITHIN_QUOTA
 from dra_operator.roles.scheduler.samplers.queue_positions import FEW_PODS
 from dra_operator.roles.scheduler.samplers.quota_waits import RENEW_SECONDS, SCAN_SECONDS, QuotaWaitSampler
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.quota_waits import PATIENCE_SECONDS, QuotaWaitCause
+from dra_scheduling.queues.quota_waits import PATIENCE_SECONDS, QuotaWait, QuotaWaitCause, with_wait
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
 
 RESPECTING = EvictionSettings(budgets=BudgetPolicy.RESPECT)
@@ -61,6 +62,19 @@ class Rig:
 
 
 FIRST = {"b": ("Pod default/first", QuotaWaitCause.DISRUPTION_BUDGET)}
+
+
+@pytest.mark.parametrize(("job", "found"), [("Pod default/first", FIRST), ("", FIRST), ("Pod default/gone", {})])
+def test_a_new_leader_goes_on_at_once_unless_the_stored_wait_is_of_another_job(job, found):
+    rig = Rig()
+    rig.is_leading = False
+    rig.after(1)
+    queue, wait = rig.cluster.queues.objects["b"], QuotaWait(job=job, cause=QuotaWaitCause.HELD_ROOM, detail="held")
+    rig.cluster.apply(replace(queue, status=with_wait(queue.status, wait, "")))
+
+    rig.is_leading = True
+
+    assert rig.after(1) == found
 
 
 def test_a_cause_is_renewed_only_now_and_then():

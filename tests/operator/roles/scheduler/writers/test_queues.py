@@ -21,6 +21,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.slices import DeviceClass
+from dra_scheduling.queues.quota_waits import QuotaWait, QuotaWaitCause
 from dra_scheduling.wire import KubernetesObject, read, write
 
 
@@ -66,6 +67,20 @@ async def test_a_status_that_the_server_prunes_is_not_written_again() -> None:
     replica = Replica(queue("a"))
 
     assert [await replica.written(), await replica.written()] == [["a"], []]
+
+
+async def test_a_wait_of_which_the_server_keeps_only_the_condition_is_not_written_again() -> None:
+    replica, wait = Replica(queue("a")), QuotaWait(job="Job a/x", cause=QuotaWaitCause.HELD_ROOM, detail="held")
+    waits = {"a": wait}
+    replica.sampler = QueueSampler(replica.cluster, replica.writer.submit, waits=lambda _: waits)
+    assert await replica.written() == ["a"]
+    assert replica.api.sent["status"].pop("withinQuota") == {"job": "Job a/x", "detail": "held"}
+    replica.cache.put(read(replica.api.sent))
+
+    # The writer now looks at every queue with a wait.
+    waits = {"a": wait, "gone": wait}
+
+    assert await replica.written() == []
 
 
 async def test_a_change_waits_for_the_next_sample_and_concerns_its_queue_only() -> None:
