@@ -39,6 +39,40 @@ spec:
                 settings:
                   description: The settings that decisions depend on, as a JSON object of variables.
                   type: string
+                maintenance:
+                  description: The maintenance windows that running jobs of the namespace are not known to end before.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required: [at]
+                    properties:
+                      at:
+                        description: When it begins.
+                        type: string
+                        format: date-time
+                      until:
+                        description: When it ends. Omitted if that is open.
+                        type: string
+                        format: date-time
+                      nodes:
+                        description: Those of its nodes on which such jobs run.
+                        type: array
+                        items: {type: string}
+                      jobs:
+                        description: The jobs. All windows together name at most 1,000.
+                        type: array
+                        x-kubernetes-list-type: atomic
+                        items:
+                          type: object
+                          required: [kind, name]
+                          properties:
+                            kind:
+                              description: Pod, or the kind of a group.
+                              type: string
+                            name:
+                              description: The name of the pod or group.
+                              type: string
                 gpuResources:
                   description: The extended resources that count as GPUs only by the DeviceClass that serves them.
                   type: array

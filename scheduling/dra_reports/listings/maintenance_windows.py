@@ -5,15 +5,12 @@ from math import inf
 
 import msgspec
 
+from dra_reports.status.maintenance_notices import known_end, outlasts
 from dra_scheduling.basics.mappings import grouped, grouped_by
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.jobs.families.family import Lifetime
-from dra_scheduling.jobs.run_times import end_of
-from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.nodeclaims.termination import MIRROR
+from dra_scheduling.model.pods import Node
 from dra_scheduling.state.maintenance_window import MaintenanceWindow, window_of, window_problems
-from dra_scheduling.state.node_state import DAEMON_SET
 
 STATES = ("Planned", "Closing", "InProgress", "Over")
 
@@ -56,7 +53,7 @@ def window_reports(cluster: Cluster, nodes: Sequence[Node], namespace: str | Non
             closes_at=time_of(closes),
             state=STATES[sum(time <= planned.now for time in (closes, *window))],
             nodes=names,
-            jobs=tuple(_remaining(cluster, window, names, namespace)) if planned.now < window.end else (),
+            jobs=tuple(_remaining(cluster, window, names, namespace)),
         )
     return found | {text: WindowReport(nodes=names, problem=text) for text, names in invalid_windows(nodes).items()}
 
@@ -64,10 +61,10 @@ def window_reports(cluster: Cluster, nodes: Sequence[Node], namespace: str | Non
 def _remaining(
     cluster: Cluster, window: MaintenanceWindow, nodes: Iterable[str], namespace: str | None
 ) -> Iterator[RemainingJob]:
-    placed = (pod for node in nodes for pod in cluster.placements.pods_on(node) if not _belongs_to_node(pod))
-    late = (pod for pod in placed if namespace in {None, pod.metadata.namespace} and _end(cluster, pod) > window.start)
+    now, placed = cluster.maintenance.now, (pod for node in nodes for pod in cluster.placements.pods_on(node))
+    late = (pod for pod in placed if namespace in {None, pod.key.namespace} and outlasts(cluster, pod, window, now))
     for key, pods in sorted(grouped_by(late, lambda pod: cluster.jobs.job_of(pod).key).items()):
-        end, has_queue = max(_end(cluster, pod) for pod in pods), not cluster.is_bound_by_others(pods[0])
+        end, has_queue = max(known_end(cluster, pod, now) for pod in pods), not cluster.is_bound_by_others(pods[0])
         yield RemainingJob(
             job=str(cluster.jobs.name_of(key)),
             queue=cluster.jobs.job_of(pods[0]).queue if has_queue and cluster.queues else "",
@@ -75,17 +72,3 @@ def _remaining(
             nodes=sorted({cluster.placements.node_of(pod.key) for pod in pods}),
             expected_end=time_of(end) if end < inf else "",
         )
-
-
-def _belongs_to_node(pod: Pod) -> bool:
-    owner = pod.metadata.controller
-    return MIRROR in pod.metadata.annotations or (owner is not None and owner.kind == DAEMON_SET)
-
-
-def _end(cluster: Cluster, pod: Pod) -> float:
-    end = end_of(cluster.jobs, pod, now := cluster.maintenance.now)
-    if end and not end.is_limit and cluster.jobs.lifetime(pod) is Lifetime.SERVICE:
-        return inf
-    return min(
-        (time for time in (end.time if end else inf, cluster.run_limits.end_of(pod, now)) if time > now), default=inf
-    )

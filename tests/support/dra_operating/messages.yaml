@@ -388,6 +388,7 @@ events:
   Jobs and other workloads:
     EvictionsCountAsFailures: The gang's Job counts evicted pods as failures. Give it a [`podFailurePolicy`](../use/workloads.md) that ignores them.
     MaxRunTimeExceeded: The job has run for longer than its queue's `maxRunTime`. It runs on until another job needs its room.
+    MaintenancePlanned: A node of the running job has a [maintenance](placement.md#maintenance), and the job is not known to end before it. Save its work in time.
     GPUsIdle: The job's GPUs are [idle](../use/idle-gpus.md). The message says from when on it can be evicted for that.
     EvictionBrake: The job was evicted again and again, and is now spared until the time in the message.
     EvictionFailed: The API server refused to evict one of the job's pods, for example because of a PodDisruptionBudget.

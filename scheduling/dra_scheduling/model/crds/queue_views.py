@@ -43,11 +43,28 @@ class ViewedJob(Value, frozen=True, kw_only=True):
     """The quota or limit that it exceeds by itself, in words."""
 
 
+class ViewedName(Value, frozen=True):
+    """A group or lone pod."""
+
+    kind: str
+    name: str
+
+
+class ViewedMaintenance(Value, frozen=True, kw_only=True):
+    """A window, with the namespace's running `jobs` that are not known to end before it, and their `nodes` in it."""
+
+    at: str
+    until: str = ""
+    nodes: tuple[str, ...] = ()
+    jobs: tuple[ViewedName, ...] = ()
+
+
 class QueueViewStatus(Value, frozen=True, kw_only=True):
     """Without Queues in the cluster, all jobs wait in one queue without a name."""
 
     queues: tuple[ViewedQueue, ...] = ()
     jobs: tuple[ViewedJob, ...] = ()
+    maintenance: tuple[ViewedMaintenance, ...] = ()
     gpu_resources: tuple[str, ...] = ()
     """The extended resources that count as GPUs only by the DeviceClass that serves them."""
     settings: str = ""

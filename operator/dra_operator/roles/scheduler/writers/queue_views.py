@@ -23,7 +23,7 @@ from dra_reports.status.queue_views import NamespaceLine, gpu_resources, viewed_
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.queue_views import QueueView, QueueViewStatus
+from dra_scheduling.model.crds.queue_views import QueueView, QueueViewStatus, ViewedMaintenance
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.queues.device_hours import DevicesInUse
 from dra_scheduling.wire import write
@@ -48,15 +48,22 @@ class QueueViewSampler:
         self._seen: object = None
         self._due = 0.0
 
-    def run(self, in_use: DevicesInUse, lines: Mapping[str, NamespaceLine], now: float) -> None:
+    def run(
+        self,
+        in_use: DevicesInUse,
+        lines: Mapping[str, NamespaceLine],
+        now: float,
+        maintenance: Mapping[str, tuple[ViewedMaintenance, ...]] = {},
+    ) -> None:
         """Take a sample, unless nothing has changed. No statement may be open."""
         cluster = self._cluster
-        seen = in_use, lines, cluster.shares.revisions, cluster.classes.revision
+        seen = in_use, lines, maintenance, cluster.shares.revisions, cluster.classes.revision
         if now < self._due or seen == self._seen:
             return
         used = {namespace: set(line.lengths) for namespace, line in lines.items()}
         for queue, namespace, _ in in_use:
             used.setdefault(namespace, set()).add(queue if cluster.queues else NO_QUEUE)
+        used |= {namespace: set() for namespace in maintenance if namespace not in used}
         queues = {name: viewed_queue(cluster, name) for name in set[str]().union(*used.values())}
         lengths = {name: length for line in lines.values() for name, length in line.lengths.items()}
         views, common = {}, QueueViewStatus(gpu_resources=gpu_resources(cluster), settings=self._settings)
@@ -66,7 +73,9 @@ class QueueViewSampler:
                 replace(queues[name], waiting=lengths.get(name, 0), unlisted_from=line.unlisted.get(name, 0))
                 for name in sorted(names)
             )
-            views[namespace] = replace(common, queues=tuple(own), jobs=line.jobs)
+            views[namespace] = replace(
+                common, queues=tuple(own), jobs=line.jobs, maintenance=maintenance.get(namespace, ())
+            )
         self._seen, self._due = seen, now + SECONDS_PER_READ * (len(queues) + len(views))
         self._deliver(views)
 
