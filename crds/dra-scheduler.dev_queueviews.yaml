@@ -100,6 +100,19 @@ spec:
                       allocated:
                         description: The GPUs that it uses.
                         type: string
+                      deviceResources:
+                        description: The same figures for each model or other device resource with a quota or limit.
+                        type: array
+                        x-kubernetes-list-type: atomic
+                        items:
+                          type: object
+                          required: [name]
+                          properties:
+                            name: {description: The resource's name in the Queues., type: string}
+                            quota: {description: The queue's quota of it., type: string}
+                            limit: {description: The queue's limit of it., type: string}
+                            fairShare: {description: The queue's fair share of it., type: string}
+                            allocated: {description: How many the queue uses., type: string}
                       borrowing:
                         description: What it or an ancestor uses above a quota, if others can reclaim that from it.
                         type: string
@@ -163,5 +176,5 @@ spec:
                         description: The quota or limit that it exceeds by itself. The same jobs are checked.
                         type: string
                       aboveQuota:
-                        description: That it needs more GPUs than its queue's whole quota. The same jobs are checked.
+                        description: The quota that has no room for it. The same jobs are checked.
                         type: string

@@ -45,7 +45,7 @@ from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queue_views import ViewedQueue
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, figure
+from dra_scheduling.queues.amounts import GPU, INFINITE, figure
 from dra_scheduling.queues.quota_waits import QuotaWait
 
 LINE_ROWS, SHORT_ROWS = 50, 20
@@ -281,7 +281,7 @@ def _tree(snapshot: CommandSnapshot, request: PageRequest, waiting: Iterable[Job
     counts = Counter[str]()
     for name, count in Counter(one.queue for one in waiting).items():
         counts.update(dict.fromkeys(tree.path(name), count))
-    shown = {one.name: _in_the_tree(one) for one in states}
+    shown = {one.name: one.notable() for one in states}
     by_resource = grouped_by((each for some in shown.values() for each in some), attrgetter("name"))
     scales = {name: _scale(some, snapshot) for name, some in by_resource.items()}
     first = len(tree.path(top)) if top else 1
@@ -306,16 +306,6 @@ def _as_tree(rows: Sequence[TreeRow]) -> Iterator[TreeRow]:
     while left:
         yield (row := left.pop())
         left += reversed(below.get(row.queue.name, ()))
-
-
-def _in_the_tree(state: QueueSummary) -> Sequence[QueueAmounts]:
-    """Return the devices, and CPU and memory where they are bounded. The page of the queue has all."""
-    shown = [
-        one
-        for one in state.notable
-        if one.name not in NODE_RESOURCES or any(0 < bound < INFINITE for bound in (one.quota, one.limit))
-    ]
-    return shown or [one for one in state.resources if one.name == GPU]
 
 
 def _scale(some: Sequence[QueueAmounts], snapshot: CommandSnapshot) -> int:

@@ -14,15 +14,11 @@ from dra_reports.snapshots.snapshot import Snapshot
 from dra_reports.status.jobs_within_quota import JobWithinQuota, jobs_within_quota, within_quota, workload_name
 from dra_reports.status.quota_obstacles import QuotaObstacles, quota_obstacles
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.charges.quota_position import quota_position
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import figure
 from dra_scheduling.queues.quota_waits import QuotaWait, QuotaWaitCase, QuotaWaitCause, stored_wait
-from dra_scheduling.victims.preemptor import waiting_preemptor
 from dra_scheduling.victims.settings import EvictionMode
 
 COMMAND_STEPS, PAGE_STEPS = 200_000, 10_000
@@ -74,28 +70,6 @@ def quota_wait_of(snapshot: Snapshot, pod: Pod, *, may_search: bool) -> QuotaWai
         return stored
     with quota_obstacles(cluster, snapshot.settings.eviction, seconds_of(snapshot.now)) as finder:
         return _present(snapshot, finder, (waiting,), stored, COMMAND_STEPS)
-
-
-def above_quota_text(cluster: Cluster, pod: Pod) -> str:
-    """Return how far a pending pod's job is above its queue's quota, if another queue borrows that resource."""
-    job, tree = cluster.jobs.job_of(pod), cluster.queues
-    if job.charged_queue not in tree.objects or tree.refusal(job.queue) or cluster.jobs.access_refusal(pod):
-        return ""
-    if (waiting := waiting_preemptor(cluster, (pod, *other_members(cluster, pod)))) is None:
-        return ""
-    table, leaf = cluster.shares.current(), tree.leaf(job.queue)
-    position, staying = quota_position(cluster, job, waiting.needed_pods), table.charges.staying
-    if not (name := position.resource):
-        return ""
-    others = {tree.leaf(one) for one in tree.attached} - {leaf}
-    if not any(staying(one).get(name, 0) > table.deserved(one)[name] for one in others):
-        return ""
-    wanted, share = position.held.get(name, 0) + position.demand[name], table.fair_share(leaf)[name]
-    text = f"queue {job.queue} would hold {figure(name, wanted)} {name}, with a quota of "
-    text += f"{figure(name, position.quota[name])} and a fair share of {figure(name, share)}"
-    if wanted > share:
-        return f"{text}, so the job reclaims nothing from other queues"
-    return f"{text}, so the job reclaims only from queues above their fair share, if the shares get more even"
 
 
 def _by_period(_: Snapshot) -> dict[int, dict[str, QuotaWait]]:

@@ -38,7 +38,7 @@ from dra_reports.explain.plain_causes import (
     unserved_resources,
 )
 from dra_reports.explain.position_rows import PositionRow
-from dra_reports.explain.quota_waits import above_quota_text, quota_wait_of
+from dra_reports.explain.quota_waits import quota_wait_of
 from dra_reports.explain.shared_cache import ExplainCache, explain_cache
 from dra_reports.explain.workload_pods import ignored_keys
 from dra_reports.listings.eviction_rows import SHOWN
@@ -56,6 +56,7 @@ from dra_reports.snapshots.written_state import (
     why_no_position,
     written_reason,
 )
+from dra_reports.status.binding_quota import above_quota_text
 from dra_reports.status.fault_messages import faulty_nodes_text, lost_to_faults
 from dra_reports.status.group_status import INCOMPLETE, group_report
 from dra_reports.status.partial_jobs import partial_job
@@ -221,7 +222,7 @@ def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
     if stored_nomination(message):
         start = _start(line) if line and line.expected_start else ONCE_FREE
     elif line and line.expected_start:
-        step = JUST_WAIT
+        step, above = JUST_WAIT, listed.above_quota if listed else ""
     elif listed and listed.excess:
         cause, start, step = listed.excess, UNTIL_MENDED, "ask for less, or have an administrator raise that"
     elif listed and listed.too_large:
@@ -233,7 +234,7 @@ def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
         start = UNTIL_MENDED
         known = {one for _, one in published(snapshot).queues} if written.reason == NO_QUEUE else set()
         message = cause = message + did_you_mean(job.queue, known - {job.queue})
-    elif listed and cause != message and (above := listed.above_quota):
+    elif listed and (above := listed.above_quota) and cause != message:
         smaller = "" if queue and queue.quota == "0" else "ask for less at once, or "
         step = f"to start sooner, {smaller}have an administrator raise the quota"
     state = f"{name}, which {use_text(queue)}" if name and queue and queue.quota else name

@@ -72,16 +72,20 @@ class QueueSummary(msgspec.Struct, frozen=True, kw_only=True):
         """Whether it is the row of guests. They have the remainder as their quota, and neither weight nor share."""
         return self.name == GUEST_QUEUE
 
-    @property
-    def notable(self) -> tuple[QueueAmounts, ...]:
-        """The resources that the queue uses, asks for or has a quota or a device limit of; without any, GPUs."""
-        limited = {one.name for one in self.resources if one.limit < INFINITE}.difference(BUILT_IN_RESOURCES)
-        used = tuple(
-            one
-            for one in self.resources
-            if one.requested or one.allocated or 0 < one.quota < INFINITE or one.name in limited
-        )
-        return used or tuple(one for one in self.resources if one.name == GPU)
+    def notable(self, *, is_wide: bool = False) -> tuple[QueueAmounts, ...]:
+        """Return the resources that the queue uses, asks for or has a quota or a device limit of; without any, GPUs.
+
+        Unless it `is_wide`, CPU and memory also need a quota or a limit.
+        """
+
+        def is_notable(one: QueueAmounts) -> bool:
+            has_quota = 0 < one.quota < INFINITE
+            if one.name in NODE_RESOURCES and not (is_wide or has_quota or one.limit < INFINITE):
+                return False
+            has_device_limit = one.limit < INFINITE and one.name not in BUILT_IN_RESOURCES
+            return bool(one.requested or one.allocated) or has_quota or has_device_limit
+
+        return tuple(filter(is_notable, self.resources)) or tuple(one for one in self.resources if one.name == GPU)
 
 
 class QueueLoan(NamedTuple):
@@ -122,7 +126,11 @@ def seen_queue_states(snapshot: Snapshot, names: Collection[str]) -> tuple[Queue
 
 def use_text(queue: ViewedQueue) -> str:
     """Return what follows the name of a queue with figures."""
-    return f"holds {queue.allocated} {GPU} (quota {queue.quota}, fair share {queue.fair_share}, limit {queue.limit})"
+    return "holds " + ", ".join(
+        f"{one.allocated} {one.name} (quota {one.quota}, fair share {one.fair_share}, limit {one.limit})"
+        for one in queue.resources
+        if one.name == GPU or (one.allocated, one.quota) != ("0", "0")
+    )
 
 
 def viewed_queues(snapshot: Snapshot, namespace: str | None = None) -> dict[str, ViewedQueue]:

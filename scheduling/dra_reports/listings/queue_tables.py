@@ -9,6 +9,7 @@ from dra_reports.text.near_names import unknown_name
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.crds.queue_views import ViewedQueue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import figure
 from dra_scheduling.queues.queue_status import quantities
@@ -103,7 +104,7 @@ def queue_record(queue: QueueSummary, jobs: Jobs) -> dict[str, object]:
     }
 
 
-def queue_blocks(report: QueueReport, ages: Mapping[str, str] | None = None) -> list[Block]:
+def queue_blocks(report: QueueReport, ages: Mapping[str, str] | None = None, *, is_wide: bool = False) -> list[Block]:
     """Return the table of queues, and that of their problems."""
     has_usage = any(each.past_usage is not None for one in report.queues for each in one.resources)
     policies = {one.name: one.stop_policy for one in report.queues if one.stop_policy}
@@ -112,16 +113,30 @@ def queue_blocks(report: QueueReport, ages: Mapping[str, str] | None = None) -> 
     rows = (
         (*row[:-1], *("" if number else cells.get(one.name, "-") for cells in optional.values()), row[-1])
         for one in report.queues
-        for number, row in enumerate(_rows(one, report.labels[one.name], report.waiting.get(one.name, {})))
+        for number, row in enumerate(
+            _rows(one, report.labels[one.name], report.waiting.get(one.name, {}), is_wide=is_wide)
+        )
     )
     problems = ((one.name, text) for one in report.queues for text in one.problems)
     return [Table(headers=headers, rows=tuple(rows)), Table(headers=("QUEUE", "PROBLEM"), rows=tuple(problems))]
 
 
-def _rows(queue: QueueSummary, label: str, jobs: Jobs) -> Iterator[tuple[str, ...]]:
+def viewed_table(queues: Sequence[ViewedQueue]) -> Table:
+    """Return the table of queues for a user who has only QueueViews."""
+    rows = (
+        (name, one.name, one.quota, one.limit, one.fair_share, one.allocated, waiting)
+        for queue in queues
+        for number, one in enumerate(queue.resources)
+        for name, waiting in [("", "") if number else (queue.name, str(queue.waiting))]
+    )
+    headers = ("QUEUE", "RESOURCE", "QUOTA", "LIMIT", "FAIR SHARE", "CHARGED", "JOBS WAITING")
+    return Table(headers=headers, rows=tuple(rows))
+
+
+def _rows(queue: QueueSummary, label: str, jobs: Jobs, *, is_wide: bool) -> Iterator[tuple[str, ...]]:
     # By its first pod: the name of a job's group ends in a UID.
     waiting = in_short([first_of(pods) for pods in jobs.values()], SHOWN_JOBS)
-    for one in queue.notable:
+    for one in queue.notable(is_wide=is_wide):
         quota, limit, *state = (
             figure(one.name, amount) for amount in (one.quota, one.limit, one.fair_share, one.allocated, one.requested)
         )

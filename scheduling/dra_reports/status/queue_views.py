@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from dra_reports.status.binding_quota import above_quota_text
 from dra_reports.status.expected_starts import has_place_ahead
 from dra_reports.status.queue_positions import LEAST_SHIFT, SHOWN_NODES, QueuePositions, passed_over
 from dra_reports.status.waiting_jobs import ordering_queue
@@ -18,9 +19,9 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE
 from dra_scheduling.gangs.empty_nodes import KnownRoom, too_large
 from dra_scheduling.jobs.job import GUEST_QUEUE, NON_PREEMPTIBLE_PRIORITY, Job, JobKey
-from dra_scheduling.model.crds.queue_views import ViewedJob, ViewedQueue
+from dra_scheduling.model.crds.queue_views import ViewedJob, ViewedQueue, ViewedResource
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import GPU, figure
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, figure
 from dra_scheduling.queues.fair_shares import ShareTable
 
 MOST_JOBS = 1_000
@@ -49,8 +50,8 @@ def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, Namesp
         place, (job, _, pods) = places[key], found.jobs[key]
         is_sized = number < MOST_SIZED and not place.expected_start
         # The node that is launched for it may be larger than the present ones.
-        lacks_place = is_sized and not any(has_place_ahead(cluster, pod) for pod in pods)
-        size = too_large(cluster, pods[0], known) if lacks_place else None
+        lacks_place = number < MOST_SIZED and not any(has_place_ahead(cluster, pod) for pod in pods)
+        size = too_large(cluster, pods[0], known) if is_sized and lacks_place else None
         return ViewedJob(
             kind=key.kind,
             name=key.name,
@@ -59,7 +60,7 @@ def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, Namesp
             reserved_nodes=place.reserved_nodes[:SHOWN_NODES],
             is_beyond_forecast=found.forecast.is_cut and not place.expected_start,
             not_before="" if size else tried_until.get(key, ""),
-            above_quota=_above_quota_text(cluster, job, pods) if lacks_place else "",
+            above_quota=above_quota_text(cluster, pods[0]) if lacks_place else "",
             too_large=size.text("it") if size else "",
             excess=excess_text(cluster, job, pods) if is_sized else "",
         )
@@ -86,17 +87,6 @@ def excess_text(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> str:
         return f"{text} limit of {bound}"
     who = f"{job.preemptibility} job" if job.preemptibility else f"job of priority {NON_PREEMPTIBLE_PRIORITY} or more"
     return f"{text} quota of {bound}, and a {who} cannot borrow"
-
-
-def _above_quota_text(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> str:
-    """Return in words that the job needs more GPUs than its queue's whole quota, else nothing."""
-    if job.charged_queue not in cluster.queues.attached:
-        return ""
-    wanted = cluster.charges.least_demand(_starting_together(cluster, job, pods)).get(GPU, 0)
-    if wanted <= (quota := cluster.shares.current().deserved(job.queue).get(GPU, wanted)):
-        return ""
-    text = f"it needs {figure(GPU, wanted)} {GPU}, and queue {job.queue} has a quota of {figure(GPU, quota)}"
-    return f"{text}, so it must borrow, and jobs within their quotas go first"
 
 
 def _starting_together(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Sequence[Pod]:
@@ -140,18 +130,37 @@ def viewed_queue(cluster: Cluster, name: str) -> ViewedQueue:
         return ViewedQueue(name=name)
     table = cluster.shares.current()
     cluster.charges.settle_protection()
+    gpus = _viewed_resource(table, name, GPU)
     return ViewedQueue(
         name=name,
-        quota=figure(GPU, table.deserved(name).get(GPU, 0)),
-        limit=figure(GPU, tree.terms(name).allowance(GPU).limit),
-        fair_share=figure(GPU, table.fair_share(name).get(GPU, 0)),
-        allocated=figure(GPU, table.charges.charged(name).get(GPU, 0)),
+        quota=gpus.quota,
+        limit=gpus.limit,
+        fair_share=gpus.fair_share,
+        allocated=gpus.allocated,
+        device_resources=tuple(_viewed_resource(table, name, one) for one in _bounded_devices(table, name)),
         borrowing=next(_borrowing(table, name), ""),
         replicas_borrow=cluster.charges.protection.has_borrowing_replicas(name),
         reclaim_min_runtime=int(tree.shortest_reclaim_min_runtime(name)),
         preempt_min_runtime=int(tree.min_runtime(name, name)),
         max_idle_time=int(tree.idle_times.get(name, (0,))[0]),
     )
+
+
+def _viewed_resource(table: ShareTable, queue: str, name: str) -> ViewedResource:
+    return ViewedResource(
+        name=name,
+        quota=figure(name, table.deserved(queue).get(name, 0)),
+        limit=figure(name, table.tree.terms(queue).allowance(name).limit),
+        fair_share=figure(name, table.fair_share(queue).get(name, 0)),
+        allocated=figure(name, table.charges.charged(queue).get(name, 0)),
+    )
+
+
+def _bounded_devices(table: ShareTable, queue: str) -> list[str]:
+    """Return the models and other device resources of which the queue has a quota, be it 0, or a limit."""
+    terms, quotas = table.tree.terms(queue), table.deserved(queue)
+    devices = sorted(quotas.keys() - BUILT_IN_RESOURCES)
+    return [name for name in devices if min(quotas[name], terms.allowance(name).limit) < INFINITE]
 
 
 def _borrowing(table: ShareTable, queue: str) -> Iterator[str]:

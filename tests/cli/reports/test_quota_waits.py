@@ -244,17 +244,17 @@ def test_quotas_that_count_on_unusable_devices_are_blamed_with_a_remedy():
 @pytest.mark.parametrize(
     ("quotas", "text"),
     [
-        ({}, "6 gpu, with a quota of 4 and a fair share of 4, so the job reclaims nothing from other queues"),
-        ({"a": 0}, "with a quota of 4 and a fair share of 6, so the job reclaims only from queues above their fair"),
-        ({"a": 8}, ""),
+        ({}, "it needs 6 gpu, and queue b has a quota of 4, so it must borrow, and reclaims nothing beyond"),
+        ({"a": 0}, "so it must borrow, and reclaims only from queues above their fair share"),
+        ({"a": 8}, "it needs 6 gpu, and queue b has a quota of 4"),
         ({"a": 2, "b": 6}, ""),
     ],
     ids=["above its share", "within its share", "nobody borrows", "within quota"],
 )
-def test_a_job_that_waits_beside_borrowers_is_told_that_it_is_above_its_quota(quotas, text):
+def test_a_job_is_told_that_it_is_above_its_quota(quotas, text):
     found = table(manifests({"quotas": quotas, "pods": {"job": {"gpus": 6}}}), "pod", "job")
 
-    assert ("Quota: above it; queue b would hold" in found, text in found) == (bool(text), True)
+    assert ("Quota: above it;" in found, text in found) == (bool(text), True)
 
 
 def test_a_placeholder_of_its_own_queue_does_not_put_a_job_above_its_quota():

@@ -72,13 +72,15 @@ def test_the_list_of_jobs_has_that_time(monkeypatch):
     assert [line.split()[1] for line in table.splitlines() if re.search(r" in over [0-9]+h ", line)] == ["pod/wide"]
 
 
-@pytest.mark.parametrize(("quota", "text"), [(1, "it needs 2 gpu, and queue a has a quota of 1"), (2, "")])
-def test_the_view_says_that_a_job_without_a_start_is_larger_than_its_quota(quota, text):
+@pytest.mark.parametrize(
+    ("quota", "text"), [(1, "it needs {} gpu, and queue a already holds 2 with a quota of 1"), (2, "")]
+)
+def test_the_view_names_a_quota_that_other_jobs_hold_unless_it_is_the_whole_cluster(quota, text):
     cluster = backlog(quota)
 
-    wide, *small = namespace_lines(cluster, find_positions(cluster, NOW, -1, FEW_STEPS))["default"].jobs
+    wide, small, *_ = namespace_lines(cluster, find_positions(cluster, NOW, -1, FEW_STEPS))["default"].jobs
 
-    assert (wide.above_quota.partition(", so ")[0], any(one.above_quota for one in small)) == (text, False)
+    assert [one.above_quota.partition(", so ")[0] for one in (wide, small)] == [text.format(2), text.format(1)]
 
 
 @pytest.mark.parametrize(

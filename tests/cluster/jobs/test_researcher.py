@@ -99,7 +99,7 @@ def test_commands_give_queue_place_start_and_risk_after_one_short_line(site, res
     }
     assert "job/next waiting lab 0/1 2" in (table := researcher.reads("jobs"))
     assert ("1 in 3h Too few free devices" in table, "Borrows, may be evicted" in table) == (True, True)
-    assert "lab 2 unlimited 4 4 3" in researcher.reads("queues")
+    assert "lab gpu 2 unlimited 4 4 3" in researcher.reads("queues")
     waits = researcher.reads("explain job next")
     assert ("(in 3h); position 1 of 3 in queue lab" in waits, "dra explain" in waits) == (True, False)
     assert "no node has what it needs, even an empty one" in researcher.reads("explain job vast")
@@ -179,7 +179,9 @@ def test_every_page_that_is_linked_opens_and_has_the_same_answers(site, research
     assert "Place in line 1 of 2 in lab Expected start in 3h" in of_jobs["next"]
     assert "Runs in queue lab; borrows, and may be evicted" in of_jobs["train"]
     assert ("lab 0 of 1 8 gpu" in texts["jobs"], "lab 2 4 gpu" in texts["jobs"]) == (True, True)
-    assert [path for path in ("", "queues", "queues/lab") if "lab borrows 4 2 4 unlimited 2" not in texts[path]] == []
+    assert [
+        path for path in ("", "queues", "queues/lab") if "lab borrows gpu 4 2 4 unlimited 2" not in texts[path]
+    ] == []
     assert [path for path, text in texts.items() if "default-queue" in text or "`dra explain`" in text] == []
 
 

@@ -81,7 +81,7 @@ def _listing(snapshot: CommandSnapshot) -> Listing:
         shown = [one for name in names for one in lines[name][:most]]
         return [
             *queue_tables.queue_blocks(
-                queue_tables.QueueReport([states[name] for name in names], labels, waiting), ages
+                queue_tables.QueueReport([states[name] for name in names], labels, waiting), ages, is_wide=most is None
             ),
             _waits_table({name: waits[name] for name in names if name in waits}),
             _line_table(shown, [records[one.job.key] for one in shown], snapshot.now),
@@ -120,10 +120,8 @@ def _without_queues(snapshot: CommandSnapshot) -> Listing:
     def blocks_of(names: Sequence[str]) -> list[Block]:
         most = None if arguments.output == "wide" else SHOWN_PER_QUEUE
         shown = [one for name in names for one in lines[name][:most]]
-        known = [viewed[name] for name in names if name in viewed]
-        rows = tuple((one.name, one.quota, one.limit, one.fair_share, one.allocated, str(one.waiting)) for one in known)
         return [
-            Table(headers=("QUEUE", "GPU QUOTA", "LIMIT", "FAIR SHARE", "CHARGED", "JOBS WAITING"), rows=rows),
+            queue_tables.viewed_table([viewed[name] for name in names if name in viewed]),
             *(f"Queue {name}: {NO_FIGURES}" for name in names if name not in viewed and not lines[name]),
             _line_table(shown, [_by_workload(snapshot, one, records[one.job.key]) for one in shown], snapshot.now),
             *not_shown(sum(len(lines[name]) for name in names) - len(shown)),

@@ -3,6 +3,16 @@
 from dra_scheduling.model.base import NamespacedObject, Value
 
 
+class ViewedResource(Value, frozen=True, kw_only=True):
+    """A queue's figures of one resource, such as a model."""
+
+    name: str
+    quota: str = ""
+    limit: str = ""
+    fair_share: str = ""
+    allocated: str = ""
+
+
 class ViewedQueue(Value, frozen=True, kw_only=True):
     """A queue in which the namespace has devices or waiting jobs. The figures are GPUs, of all namespaces."""
 
@@ -11,6 +21,7 @@ class ViewedQueue(Value, frozen=True, kw_only=True):
     limit: str = ""
     fair_share: str = ""
     allocated: str = ""
+    device_resources: tuple[ViewedResource, ...] = ()
     borrowing: str = ""
     """What it holds above a quota, in words; empty if nothing."""
     replicas_borrow: bool = False
@@ -22,6 +33,14 @@ class ViewedQueue(Value, frozen=True, kw_only=True):
     waiting: int = 0
     unlisted_from: int = 0
     """The position of the namespace's first job that the view has no room for."""
+
+    @property
+    def resources(self) -> tuple[ViewedResource, ...]:
+        """The figures of GPUs, and then those of each model or other device resource."""
+        own = ViewedResource(
+            name="gpu", quota=self.quota, limit=self.limit, fair_share=self.fair_share, allocated=self.allocated
+        )
+        return own, *self.device_resources
 
 
 class ViewedJob(Value, frozen=True, kw_only=True):
@@ -36,7 +55,7 @@ class ViewedJob(Value, frozen=True, kw_only=True):
     not_before: str = ""
     """Where the forecast ends, if it has tried this job in vain."""
     above_quota: str = ""
-    """That it needs more than its queue's whole quota, in words."""
+    """The quota that has no room for it, in words."""
     too_large: str = ""
     """Why it would not even fit on empty nodes, in words."""
     excess: str = ""
