@@ -411,7 +411,7 @@ rules:
   - apiGroups: [karpenter.sh]
     resources: [nodeclaims]
     verbs: [create, patch, delete]
-  # Nodes that are to go take no pods any more (a taint), and autoscalers keep those with holds (annotations).
+  # A taint on nodes that are to go, and annotations: autoscalers keep nodes with holds, and shards hand nodes over.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [patch]

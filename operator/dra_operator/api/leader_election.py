@@ -46,6 +46,15 @@ def leases_of_shards(leases: Iterable[Json]) -> dict[str, Json]:
     return {name.removeprefix(prefix): one for one in leases if (name := one["metadata"]["name"]).startswith(prefix)}
 
 
+async def read_leases_of_shards(api: Api, namespace: str) -> dict[str, Json] | None:
+    """Return the Lease of each shard, None if they cannot be read."""
+    try:
+        return leases_of_shards((await api.request("GET", leases_path(namespace)))["items"])
+    except ApiError as error:
+        _log.warning("could not read the leases of the shards", error=str(error))
+        return None
+
+
 def provider_role(provider: str) -> str:
     """Return as what a provider leads that runs in a program of its own."""
     return f"provider-{provider}"

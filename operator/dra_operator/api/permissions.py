@@ -20,7 +20,6 @@ from dra_scheduling.jobs.families.family import OwnerKind
 from dra_scheduling.jobs.owners.owner_kinds import watched_owners
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.kubernetes_groups import KubernetesGroup
-from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode
 
@@ -102,7 +101,7 @@ def _for_leases(settings: Settings, roles: Iterable[str]) -> list[Permission]:
     return [
         lease,
         *([replace(lease, verb="get", name=lease_name(Role.SCHEDULER))] if settings.shard else ()),
-        *([replace(lease, verb="list")] if settings.shard == DEFAULT_SHARD else ()),
+        *([replace(lease, verb="list")] if settings.shard else ()),
         *(replace(lease, verb=verb, name=one) for one in names for verb in ("get", "update")),
     ]
 
@@ -124,6 +123,7 @@ def _for_scheduler(settings: Settings, watched: frozenset[Resource]) -> list[Per
         wanted += _on(kinds.DAILY_USAGES, "get", "list", "create", "update", "delete")
     if settings.mark_held_nodes:
         wanted += _on(kinds.NODES, "patch")
+    wanted += _on(kinds.NODES, "get", "patch") if settings.shard else []
     if settings.default_queue:
         wanted += [replace(one, name=DEFAULT_QUEUE) for one in if_watched(kinds.QUEUES, "create", "patch")]
     wanted += if_watched(kinds.EVICTION_RECORDS, "create", "update", "delete")

@@ -2,10 +2,10 @@
 
 Two rules make that safe. A node, slice or Queue is passed on only when everything that takes its room, devices or quota
 has been. And a pod, claim or slice that was passed on stays until it is deleted, so the scheduler never takes a change
-of labels for a deletion. A node does leave with its label.
+of labels for a deletion. A node does leave with its label, and is withheld until its last shard has handed it over.
 """
 
-from collections.abc import Coroutine, Sequence
+from collections.abc import Callable, Coroutine, Sequence
 from functools import partial
 from typing import get_args
 
@@ -67,6 +67,9 @@ class ShardIntake(Intake):
     ) -> None:
         super().__init__(cache, watches, bad_input, listeners)
         self._api, self._scope = api, scope
+        self.on_withheld: Callable[[Node], None] = lambda _: None
+        self.on_left: Callable[[str], None] = lambda _: None
+        """Is told of each node that leaves the shard, whether it was withheld or not."""
         self._left_out = LeftOut()
         self._nodes, self._pools, self._members = InvertedIndex[str](), InvertedIndex[str](), InvertedIndex[str]()
         """The shard's nodes and slices by place, withheld or not, and its pods by group and controller."""
@@ -189,11 +192,25 @@ class ShardIntake(Intake):
             self._unseen[name] = value.metadata.uid
             return Novelty.NOTHING
         self._unseen.pop(name, None)
-        if self._is_incomplete(seen) or name in self._withheld:
+        if self._is_incomplete(seen) or name in self._withheld or self._is_with_other_shard(seen):
             self._withheld[name] = seen
+            if isinstance(seen, Node):
+                self._withhold_node(seen)
             return Novelty.NEWS
         self._want_companions(seen)
         return self._pass_on(seen, event)
+
+    def _is_with_other_shard(self, value: KubernetesObject) -> bool:
+        return isinstance(value, Node) and not self._scope.shard.may_fill(value)
+
+    def _withhold_node(self, node: Node) -> None:
+        if (shown := self._cache.get(Node, key_of(node))) is not None:
+            # It has been away and back between two lists.
+            super()._drop(Node, key_of(node), shown.metadata.uid)
+            self.on_left(node.name)
+        self.on_withheld(node)
+        if not self._wanted and not self._is_with_other_shard(node):
+            self._release()
 
     def _pass_on(self, value: KubernetesObject, event: str | None) -> Novelty:
         if isinstance(value, Queue):
@@ -203,7 +220,7 @@ class ShardIntake(Intake):
 
     def _drop(self, kind: Kind, key: ObjectKey, uid: str) -> None:
         self._left_out.forget(kind, key, uid)
-        known = self._cache.get(kind, key) or (self._withheld.get((kind, key)) if kind is Queue else None)
+        known = self._cache.get(kind, key) or self._withheld.get((kind, key))
         if self._unseen.get((kind, key)) == uid:
             del self._unseen[kind, key]
             known = Queue(ObjectMeta(name=key.name, uid=uid)) if kind is Queue else None
@@ -221,6 +238,8 @@ class ShardIntake(Intake):
             indexes[kind].set(key, ())
         if kind is Pod:
             self._by_node.set(key, ())
+        elif kind is Node:
+            self.on_left(key.name)
         super()._drop(kind, key, uid)
 
     def _is_incomplete(self, value: KubernetesObject) -> bool:
@@ -305,7 +324,8 @@ class ShardIntake(Intake):
                 return
 
     def _release(self) -> None:
-        withheld, self._withheld = self._withheld, {}
+        due = [name for name, value in self._withheld.items() if not self._is_with_other_shard(value)]
+        withheld = {name: self._withheld.pop(name) for name in due}
         for value in sorted(withheld.values(), key=lambda one: isinstance(one, Node)):
             self._pass_on(value, None)
         if nodes := sum(kind is Node for kind, _ in withheld):

@@ -17,6 +17,8 @@ SHARD_NAME = r"^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$"
 """It is part of the names of Leases and Deployments."""
 WRITER_LABEL = "dra-scheduler.dev/shard"
 """On a HoldSet, the shard that wrote it."""
+FILLED_BY = "dra-scheduler.dev/filled-by"
+"""On a node, the annotation with the only shard that may give out its room. It is empty between two shards."""
 OWN_USAGE, INHERITED = "dra-scheduler.dev/own-usage", "dra-scheduler.dev/inherited"
 """Annotations that exist only in memory: on the shard's QueueUsage, and on a HoldSet that another shard wrote."""
 LABELLED_ELSEWHERE = "dra-scheduler.dev/labelled-elsewhere"
@@ -58,6 +60,10 @@ class Shard(Value, frozen=True):
     def has(self, labels: Mapping[str, str]) -> bool:
         """Whether these labels name this shard."""
         return self.named_in(labels) == self.name
+
+    def may_fill(self, node: Node) -> bool:
+        """Whether a node with the shard's label has been handed over to it, or no shard has filled it yet."""
+        return node.metadata.annotations.get(FILLED_BY, self.name) == self.name
 
 
 def scheduler_of(pod: Pod) -> str:

@@ -29,8 +29,8 @@ class ShardedSite(StorySite):
             one.start()
         await asyncio.sleep(3)
 
-    def add_node(self, name: str, shard: str, gpus: int = 2) -> None:
-        self.put_node(name, gpus, shard_labels(shard))
+    def add_node(self, name: str, shard: str, gpus: int = 2, *, has_dra: bool = True) -> None:
+        self.put_node(name, gpus, shard_labels(shard), has_dra=has_dra)
 
     def add_pod(self, name: str, shard: str, gpus: int = 1, cpu: int = 0, meta: Json | None = None, **spec) -> None:
         meta = meta or {}

@@ -48,8 +48,8 @@ class StorySite:
         failures = [line for one in self._made for line in one.failures]
         assert not failures, failures[0]
 
-    def put_node(self, name: str, gpus: int, labels: Json) -> None:
-        node, *slices = node_objects(NodeSet(name=name, gpus=gpus, has_dra=True, rack=0))
+    def put_node(self, name: str, gpus: int, labels: Json, *, has_dra: bool = True) -> None:
+        node, *slices = node_objects(NodeSet(name=name, gpus=gpus, has_dra=has_dra, rack=0))
         node["metadata"]["labels"] |= labels
         for one in (node, *slices):
             self.server.put(one)

@@ -79,7 +79,8 @@ class Takeover:
         if self.settings.nodeclaims.creates:
             await self._learn_node_claims()
         if self.settings.leader_elect:
-            await asyncio.gather(*map(self._catch_up, (BIND_REQUESTS, *self._records)), self._catch_up_with_pods())
+            records = map(self._catch_up, self._records)
+            await asyncio.gather(self._catch_up(BIND_REQUESTS, begins_term=True), *records, self._catch_up_with_pods())
             if self.leadership.was_handed_over:
                 return
             lacks_condition = await self._revoke_all(left)
@@ -90,6 +91,12 @@ class Takeover:
         # A shard does not see the pods that have left it before its start.
         if lacks_condition or self.settings.shard:
             await self._announce()
+
+    async def catch_up_with_decisions(self) -> None:
+        """Return when the watches show all that any scheduler has stored by now, or this replica no longer leads."""
+        # The pods last: a request that is gone by now may have bound one.
+        await asyncio.gather(*map(self._catch_up, (BIND_REQUESTS, *self._records)))
+        await self._catch_up_with_pods()
 
     async def _revoke_all(self, left: Callable[[Pod], None]) -> bool:
         """Revoke the late writes for all pending pods; return whether some are left."""
@@ -111,7 +118,7 @@ class Takeover:
         except ApiError as error:
             _log.warning("could not announce the term, so a late BindRequest may pass", error=str(error))
         else:
-            await self._catch_up(BIND_REQUESTS)
+            await self._catch_up(BIND_REQUESTS, begins_term=True)
 
     def _may_be_in_flight(self, pod: Pod) -> bool:
         spec = pod.spec
@@ -141,21 +148,20 @@ class Takeover:
         for name in sorted(self.settings.scheduler_name):
             await self._catch_up(PODS, f"spec.schedulerName={name}")
 
-    async def _catch_up(self, resource: Resource, selector: str = "") -> None:
+    async def _catch_up(self, resource: Resource, selector: str = "", *, begins_term: bool = False) -> None:
         """Wait for the watch to reach the newest object. It may never reach the version of the list itself."""
-        version = await retry(
-            partial(self._newest, resource, selector), VERSIONS, asyncio.sleep, failed=_request_failed
-        )
+        newest = partial(self._newest, resource, selector, begins_term=begins_term)
+        version = await retry(newest, VERSIONS, asyncio.sleep, failed=_request_failed)
         await wait_until(lambda: not self.leadership.is_leading or self.progress(resource.kind) >= version, math.inf)
 
-    async def _newest(self, resource: Resource, selector: str) -> int:
+    async def _newest(self, resource: Resource, selector: str, *, begins_term: bool) -> int:
         """Return a version that the watch will reach, and then lack no change. Raises `ApiError`."""
         if not self.leadership.is_leading:
             return 0
         newest, is_first = 0, True
         async with aclosing(list_pages(self.api, resource.path, NAMES_ONLY, selector)) as pages:
             async for page in pages:
-                if is_first and resource is BIND_REQUESTS:
+                if is_first and begins_term:
                     self._seen_up_to = version_of(page)
                 is_long = is_first and (page.get("metadata") or {}).get("continue")
                 if is_long and (changed := await self._last_change(resource, version_of(page))) is not None:

@@ -18,6 +18,7 @@ from dra_operator.api.events import Recorder, bind_failed, scheduled
 from dra_operator.concurrency import Slot, Slots, wait_at_most
 from dra_operator.logs import log
 from dra_operator.metrics import BIND_SECONDS, BINDS
+from dra_operator.roles.scheduler.leadership.node_handover import NodeFence, unfenced
 from dra_operator.roles.scheduler.writers.writer import Ended, QueuedWriter, Reports
 from dra_operator.settings import BindRequestsMode, Settings
 from dra_operator.watch.cache import Cache
@@ -63,9 +64,15 @@ class PlainPodBinder(QueuedWriter):
         (assignment,) = group.members
         return assignment.is_plain and self._cache.get(BindRequest, assignment.pod.key) is None
 
-    def submit(self, assignment: Assignment, may_write: Callable[[], bool], ended: Ended[Pod] | None = None) -> None:
+    def submit(
+        self,
+        assignment: Assignment,
+        may_write: Callable[[], bool],
+        ended: Ended[Pod] | None = None,
+        fence: NodeFence = unfenced,
+    ) -> None:
         """Bind the pod soon, as long as `may_write` holds."""
-        self._waiting.put_nowait(partial(self._bind, assignment, may_write, ended or self._reports.ended))
+        self._waiting.put_nowait(partial(self._bind, assignment, may_write, ended or self._reports.ended, fence))
 
     async def run(self) -> None:
         """Bind what is submitted, until cancelled."""
@@ -76,10 +83,12 @@ class PlainPodBinder(QueuedWriter):
         self._is_stopping = True
         return await wait_at_most(self._waiting.join(), seconds)
 
-    async def _bind(self, assignment: Assignment, may_write: Callable[[], bool], ended: Ended[Pod]) -> None:
-        async with self._slots.taken() as slot:
+    async def _bind(
+        self, assignment: Assignment, may_write: Callable[[], bool], ended: Ended[Pod], fence: NodeFence
+    ) -> None:
+        async with self._slots.taken() as slot, fence(assignment.node) as stop:
             with BIND_SECONDS.time():
-                end = await self._carry_out(assignment, may_write, slot)
+                end = stop or await self._carry_out(assignment, may_write, slot)
         if self._room is not None and not isinstance(end, Bound):
             self._room.forget(assignment.pod.metadata.uid)
         ended(assignment.pod, self._report(assignment, end))
