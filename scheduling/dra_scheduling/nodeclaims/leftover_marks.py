@@ -7,6 +7,7 @@ from typing import Any
 
 from dra_scheduling.inventory.replacements import CORDONED, OVER_LIMITS
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.shards import FILLED_BY
 from dra_scheduling.nodeclaims.conditions import (
     DISRUPTED_TAINT,
     DRIVERS_TAINT,
@@ -25,7 +26,7 @@ def unmarking_patch(node: dict[str, Any], claim: NodeClaim | None = None) -> dic
     annotations = meta.get("annotations") or {}
     changes = mark_changes(annotations, claim, is_held=False, is_protected=False)
     spec: dict[str, Any] = {}
-    changes |= dict.fromkeys(annotations.keys() & {GIVEN_UP, LACKED_DEVICES})
+    changes |= dict.fromkeys(annotations.keys() & {GIVEN_UP, LACKED_DEVICES, FILLED_BY})
     for cause in (OVER_LIMITS, GIVEN_UP):
         if annotations.get(cause) == CORDONED:
             changes[cause] = spec["unschedulable"] = None
