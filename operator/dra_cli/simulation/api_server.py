@@ -43,8 +43,8 @@ class SimulatedApi:
         self.objects: dict[tuple[type, ObjectKey], KubernetesObject] = {}
         self._held: dict[str, set[ObjectKey]] = {}
         self._unread_claims: list[ResourceClaim] = []
-        self.stay_events: dict[str, str] = {}
-        """The texts of the Events `Unconsolidatable` in their order, each with the NodePool that had it first."""
+        self.forbidden_merges: dict[str, str] = {}
+        """By NodePool, the first Event about a merge that would have paid, and that its budgets did not allow."""
         self.watchers: list[ObjectWatcher] = []
 
     def get[T: KubernetesObject](self, kind: type[T], key: ObjectKey) -> T | None:

@@ -137,9 +137,9 @@ class SimulatedNodes:
                     self._delete(claim)
                 case Close(node=node) | Reopen(node=node):
                     self._close(node, is_closed=isinstance(step, Close))
-                case Stay(claim=claim, notice=notice):
-                    self._api.stay_events.setdefault(notice, claim.metadata.labels.get(NODE_POOL_LABEL, ""))
-                case Uncordon():
+                case Stay(claim=claim, notice=notice, is_merge_over_budget=True):
+                    self._api.forbidden_merges.setdefault(claim.metadata.labels.get(NODE_POOL_LABEL, ""), notice)
+                case Stay() | Uncordon():
                     pass
         created = frozenset(step.claim.name for step in steps if isinstance(step, Create))
         self._scheduler.observe(DisruptionWrites(created), self._api.time)

@@ -70,6 +70,8 @@ class Explanation(msgspec.Struct, frozen=True, kw_only=True):
 
     pod: Pod
     outcome: str = "pending"
+    brief_outcome: str = ""
+    """The `outcome` without the state of the pod's NodeClaim, if it has that."""
     reasons: tuple[FoldedReason, ...] = ()
     nodes: tuple[NodeGroup, ...] = ()
     nearest_miss: NearestMiss | None = None
@@ -116,7 +118,7 @@ class Listener:
             return found
         is_replaced = found.pod.metadata.uid != self.pod.metadata.uid
         later = f"; its replacement: {found.outcome}" if is_replaced else ""
-        return replace(found, outcome=evictions[-1] + later)
+        return replace(found, outcome=evictions[-1] + later, brief_outcome="")
 
     def before(self, cluster: Cluster, pod: Pod, time: float) -> None:
         """Note what all nodes say to the pod just before it or its gang is decided."""
@@ -132,7 +134,7 @@ class Listener:
     def after(self, outcome: Outcome) -> None:
         """Note how it ended."""
         if self.explanation is not None and outcome.pod.key == self.pod.key and isinstance(outcome, Assignment):
-            self.explanation = replace(self.explanation, outcome=f"goes to node {outcome.node}")
+            self.explanation = replace(self.explanation, outcome=f"goes to node {outcome.node}", brief_outcome="")
 
     def planning(self, cluster: Cluster, pods: Sequence[Pod], now: str) -> None:
         """Note what every instance type says to the pod just before nodes are planned."""
@@ -144,7 +146,7 @@ class Listener:
         own = next((one for one in nominations if one.pod.key == self.pod.key), None)
         if self.explanation is not None and own is not None:
             waits = f"NodeClaim {own.node_claim}" if own.node_claim else f"pods to leave node {own.node}"
-            self.explanation = replace(self.explanation, outcome=f"waits for {waits}")
+            self.explanation = replace(self.explanation, outcome=f"waits for {waits}", brief_outcome="")
 
 
 def explain_with_supply(
@@ -203,13 +205,14 @@ def _with_supply(cluster: Cluster, explanation: Explanation, now: str) -> Explan
     is_settled = explanation.reasons or any(group.fits for group in explanation.nodes) or not cluster.is_pending(pod)
     if not is_settled and (inventory.pools or inventory.claims):
         nominated = nominated_nodeclaim(cluster, pod)
-        outcome = explanation.outcome if nominated is None else f"waits for NodeClaim {nominated.name}"
+        brief = "" if nominated is None else f"waits for NodeClaim {nominated.name}"
+        outcome = brief or explanation.outcome
         if nominated is not None and (answer := launch_answer(nominated)):
             outcome += f", which is not launched yet: {answer}"
         elif nominated is not None:
             outcome += setup_remark(nominated, now)
         supply = explain_provisioning(cluster, pod, now)
-        explanation = replace(explanation, outcome=outcome, supply=supply)
+        explanation = replace(explanation, outcome=outcome, brief_outcome=brief, supply=supply)
     return replace(explanation, source=node_source(cluster, pod, explanation.supply))
 
 

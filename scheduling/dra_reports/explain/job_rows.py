@@ -166,9 +166,9 @@ def _gang(cluster: Cluster, job: Job, pods: Sequence[Pod], tried: JobPlacement) 
         minimum=_minimum(job.root),
         placed=len(cluster.jobs.placed(job)),
         pending=sum(cluster.is_pending(one) and not is_stand_in(one) for one in cluster.jobs.members(job)),
-        verdict=cluster.jobs.named(_verdict(job, tried)) if pods else "",
+        verdict=cluster.jobs.named(_verdict(tried)) if pods else "",
         level=job.root.constraint.required_topology_level,
-        domains={name: _verdict(job, _tried(cluster, pods, nodes), name) for name, nodes in shown},
+        domains={name: _verdict(_tried(cluster, pods, nodes), name) for name, nodes in shown},
         domains_not_shown=max(len(domains) - MOST_DOMAINS, 0),
     )
 
@@ -180,15 +180,15 @@ def _minimum(group: MemberGroup) -> str:
     return f"{group.minimum} of ({below})" if below else str(group.minimum)
 
 
-def _verdict(job: Job, tried: JobPlacement, domain: str = "") -> str:
-    """Return the result without what the reader has before it: the job, the domain, classes and selectors."""
+def _verdict(tried: JobPlacement, domain: str = "") -> str:
+    """Return the result of a search without what the reader has before it: job, domain, classes and selectors."""
     refusal = tried.refusal
     if refusal is not None:
         gang = refusal.gang if isinstance(refusal, Refused) else None
         if gang and (said := [replace(one, message=in_words(one, Wording.NO_CLASS)) for one in refusal.reasons[1:]]):
             detail = one_line(tuple(replace(one, asides=()) for one in said), sum(one.nodes for one in said))
             gang = replace(gang, obstacle=replace(gang.obstacle, detail=detail))
-        return gang.without_steps().text(domain, is_job_known=True) if gang else job.key.predicate_of(refusal.message)
+        return gang.without_steps().text(domain, is_job_known=True) if gang else refusal.message
     return f"fits on {in_short(sorted({one.node for one in tried.assignments}), SHOWN)}"
 
 

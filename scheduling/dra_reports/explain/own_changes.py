@@ -24,6 +24,7 @@ from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.fit.plugins.taint_toleration import untolerated
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.jobs.families.family import Lifetime
+from dra_scheduling.jobs.members.membership import GroupSource
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.jobs.run_times import UNDECLARED, declared_run_time, queue_run_times
@@ -164,7 +165,8 @@ def as_borrower(trial: JobTrial) -> Iterator[Proposal]:
     else:
         whose = jobs.labelled_for(trial.lead)
         text = f"label {whose} with {PREEMPTIBILITY_LABEL}={PREEMPTIBLE}"
-        if whose.startswith("PodGroup ") and isinstance(jobs.groups.get(job.key), PodGroup):
+        member = jobs.membership(trial.lead)
+        if member is not None and member.source is GroupSource.USER and isinstance(jobs.groups.get(job.key), PodGroup):
             text = f"set spec.preemptibility of {whose} to {PREEMPTIBLE}"
         change = _with_label(trial, PREEMPTIBILITY_LABEL, "preemptibility", PREEMPTIBLE)
         yield Proposal(RemedyKind.BORROW, f"{text}, so that it can borrow and be evicted", change)

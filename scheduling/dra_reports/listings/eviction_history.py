@@ -26,15 +26,15 @@ from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.wire import KubernetesObject
 
 MOST_KEPT = 5_000
-REASONS = {
-    events.PREEMPTED: EvictionCause.PREEMPT,
+REASONS: dict[str, str] = {
+    events.PREEMPTED: events.PREEMPTED,
     events.STALE_EVICTED: EvictionCause.STALE,
     events.UNREADY_EVICTED: EvictionCause.NEVER_READY,
     events.FAULTY_EVICTED: EvictionCause.DEVICE_FAULT,
     events.COLLIDING_EVICTED: EvictionCause.COLLISION,
     **{one.value: one for one in (EvictionCause.GANG_MOVED, EvictionCause.QUEUE_DRAINED, EvictionCause.NEVER_STARTED)},
 }
-"""By the reason of an Event, that of the eviction unless the message names another."""
+"""By the reason of an Event, that of the eviction unless an annotation names another."""
 BY_CONDITION, BY_PROMISE, BY_EVENT, BY_RECORD = range(4)
 """The sources, of which a later one knows more."""
 
@@ -117,8 +117,8 @@ class EvictionHistory:
 
     def _with_names(self, one: Eviction) -> Eviction:
         preemptor = one.preemptor or stored_pod(self._snapshot, one.stored_as)
-        # An Event names only the pod.
-        whom = one.made_room_for or (f"pod {one.stored_as}" if one.stored_as and not preemptor else "")
+        # An Event names only the pod, and no workload.
+        whom = "" if preemptor and one.source == BY_EVENT else one.made_room_for
         whom, message = (with_known_names(self._snapshot, text) for text in (whom, one.message))
         return replace(one, preemptor=preemptor, made_room_for=whom, message=message)
 
@@ -234,15 +234,17 @@ def _of_event(event: KubernetesEvent) -> Iterator[Eviction]:
     about = event.involved_object
     if about.kind != LONE_POD or event.reason not in REASONS:
         return
-    preemptor, reason = events.read_preemption(event) or ("", REASONS[event.reason].value)
+    notes = event.metadata.annotations
+    cause = notes.get(events.CAUSE, "")
     yield Eviction(
         pod=ObjectKey(about.namespace or event.metadata.namespace, about.name),
         uid=about.uid,
         time=event.last_timestamp or event.metadata.creation_timestamp,
-        reason=reason,
-        message=MEANINGS.get(reason, event.message) if preemptor else event.message,
-        stored_as=preemptor,
-        **_places(event.metadata.annotations),
+        reason=cause or str(REASONS[event.reason]),
+        message=MEANINGS.get(cause, event.message),
+        stored_as=notes.get(events.PREEMPTOR, ""),
+        made_room_for=notes.get(events.MADE_ROOM_FOR, ""),
+        **_places(notes),
     )
 
 

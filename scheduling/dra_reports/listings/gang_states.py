@@ -10,7 +10,7 @@ from dra_reports.listings.fault_rows import FaultRecord, fault_records
 from dra_reports.snapshots.known_uids import with_known_names
 from dra_reports.snapshots.snapshot import Snapshot
 from dra_reports.snapshots.written_state import written_reason, written_state
-from dra_reports.status.fault_messages import NOT_HEALTHY, TAINTED, is_about_same_faults
+from dra_reports.status.fault_messages import NOT_HEALTHY, TAINTED
 from dra_reports.status.group_status import (
     BEING_BOUND,
     INCOMPLETE,
@@ -152,7 +152,7 @@ def _of_group(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodConditi
     if report.fault is not None and state.is_true and report.stale is None:
         # Only the operator knows its settings, and so why a pod is not evicted.
         noted = condition_of(group.status.conditions, DEVICE_FAULT)
-        state = noted if noted is not None and is_about_same_faults(noted, report.fault) else report.fault
+        state = noted if noted is not None and noted.reason == report.fault.reason else report.fault
     if state.reason == PENDING and (written := written_state(cluster, job)).reason != PENDING:
         state = written
     if state.reason in {NO_PODS, INCOMPLETE} and (move := _move_text(cluster, job)):

@@ -52,4 +52,4 @@ def stored_pod(snapshot: Snapshot, text: str) -> ObjectKey | None:
     namespace, slash, name = text.partition("/")
     if slash:
         return ObjectKey(namespace, name)
-    return snapshot.kept(KnownUids).get(text.partition(" ")[0]) if text else None
+    return snapshot.kept(KnownUids).get(text) if text else None

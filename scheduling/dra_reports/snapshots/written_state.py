@@ -19,7 +19,7 @@ from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QueuePosition
 from dra_scheduling.model.crds.queue_views import QueueView, ViewedJob, ViewedQueue
 from dra_scheduling.model.crds.queues import Queue, QueueStatus
-from dra_scheduling.model.events import BIND_FAILED, BINDING_TO, KubernetesEvent
+from dra_scheduling.model.events import BIND_FAILED, BIND_WAITS, KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
@@ -49,7 +49,7 @@ def awaited_bind(snapshot: Snapshot, pods: Iterable[Pod]) -> PodCondition | None
 def _last_of_binds(snapshot: Snapshot) -> dict[str, KubernetesEvent]:
     """Return by UID the last Event that says that a pod's bind waits or has failed."""
     every = snapshot.by_key(KubernetesEvent).values()
-    events = (one for one in every if one.reason == BIND_FAILED or one.message.startswith(BINDING_TO))
+    events = (one for one in every if one.reason == BIND_FAILED or one.reason in BIND_WAITS)
     in_order = sorted(events, key=lambda one: (one.last_timestamp, one.reason == BIND_FAILED))
     return {one.involved_object.uid: one for one in in_order}
 

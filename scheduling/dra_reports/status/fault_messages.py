@@ -56,8 +56,3 @@ def _reason(faults: Sequence[DeviceFault]) -> str:
     if tainted := [one for one in faults if one.taint is not None]:
         return NODE_FAULTY if any(one.node for one in tainted) else TAINTED
     return NOT_PUBLISHED if any(one.is_unpublished for one in faults) else NOT_HEALTHY
-
-
-def is_about_same_faults(stored: Condition, fault: Condition) -> bool:
-    """Whether a stored condition names the same faults, with or without why their pods are not evicted."""
-    return stored.message.startswith(fault.message)

@@ -38,20 +38,34 @@ def path_of(field: str) -> str:
     return field.partition(".")[2]
 
 
+def field_finding(subject: str, field: str) -> str:
+    """Return that an object has the field."""
+    found = f"{subject} has the unknown field {path_of(field)}"
+    return f"{found}, which is ignored as a preference" if is_preference(field) else found
+
+
+def field_remedy(field: str) -> str:
+    """Return what to do about the field; nothing for a preference."""
+    remedy = f"remove it, upgrade dra-scheduler, or set the feature gate {IGNORE}{field}=true"
+    return "" if is_preference(field) else remedy
+
+
 def field_text(subject: str, field: str) -> str:
     """Return that an object has the field, and what to do."""
-    found = f"{subject} has the unknown field {path_of(field)}"
-    if is_preference(field):
-        return f"{found}, which is ignored as a preference"
-    return f"{found}; remove it, upgrade dra-scheduler, or set the feature gate {IGNORE}{field}=true"
+    return "; ".join(filter(None, (field_finding(subject, field), field_remedy(field))))
+
+
+def blocking_field(fields: Iterable[str], features: Features) -> str:
+    """Return the first of these unknown fields that makes pods wait, if any."""
+    for field in fields:
+        if not (is_preference(field) or features.has(IGNORE + field)):
+            return field
+    return ""
 
 
 def field_problem(subject: str, fields: Iterable[str], features: Features) -> str:
     """Return why new pods cannot rely on an object with these unknown fields; empty if they can."""
-    for field in fields:
-        if not (is_preference(field) or features.has(IGNORE + field)):
-            return field_text(subject, field)
-    return ""
+    return field_text(subject, field) if fields and (field := blocking_field(fields, features)) else ""
 
 
 def field_refusal(subject: str, fields: Iterable[str], features: Features, wake: ClusterEvent) -> Refusal | None:

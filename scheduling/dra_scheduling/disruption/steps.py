@@ -78,6 +78,7 @@ class Stay(msgspec.Struct, frozen=True, kw_only=True):
 
     claim: NodeClaim
     notice: str
+    is_merge_over_budget: bool = False
 
 
 Step = Create | MarkNodeClaim | MarkClosed | MarkUnfit | Close | Reopen | Uncordon | AbandonDecision | Remove | Stay

@@ -3,8 +3,10 @@
 from dra_scheduling.model.base import NamespacedObject, Value
 
 BIND_FAILED = "BindFailed"
-BINDING_TO = "Binding to "
-"""How the message of a bind that waits begins, whatever it waits for."""
+AWAITS_DEVICES, AWAITS_VOLUMES = "BindingConditionsPending", "VolumeBindingPending"
+AWAITS_SCHEDULER = "YieldingToScheduler"
+BIND_WAITS = frozenset({AWAITS_DEVICES, AWAITS_VOLUMES, AWAITS_SCHEDULER})
+"""The reasons of the Events of a bind that waits."""
 
 
 class InvolvedObject(Value, frozen=True):
@@ -17,7 +19,7 @@ class InvolvedObject(Value, frozen=True):
 
 
 class KubernetesEvent(NamespacedObject, frozen=True):
-    """An Event. That of an eviction has the `victim_annotations`."""
+    """An Event. That of an eviction has the `victim_annotations`, and maybe the `preemption_annotations`."""
 
     involved_object: InvolvedObject = InvolvedObject()
     reason: str = ""

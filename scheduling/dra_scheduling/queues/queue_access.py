@@ -19,6 +19,7 @@ ALL_QUEUES = "*"
 MOST_REMEMBERED = 65_536
 Question = tuple[str, str]
 """A queue, and a namespace that wants to use it."""
+CLOSED_REMEDY = f"name another one in the label {QUEUE_LABEL}, or have an administrator add it to tenants.sharedQueues"
 
 
 class QueueAccess:
@@ -88,16 +89,18 @@ class QueueAccess:
         """Return why the queue takes no pods from the namespace, or None. It names no other namespace."""
         if not self.is_closed(queue, namespace):
             return None
-        message = (
-            f"queue {queue} belongs to other namespaces than {namespace}: name another one in the label {QUEUE_LABEL}, "
-            "or have an administrator add it to tenants.sharedQueues"
-        )
+        message = f"{closed_text(queue, namespace)}: {CLOSED_REMEDY}"
         return Refusal(reason=QUEUE_NOT_ALLOWED, message=message, wake=ClusterEvent.QUEUES | ClusterEvent.POD)
 
     def _is_closed(self, question: Question) -> bool:
         queue, namespace = question
         allowed = self.namespaces_of(queue)
         return bool(allowed) and namespace not in allowed
+
+
+def closed_text(queue: str, namespace: str) -> str:
+    """Return that the queue takes no pods from the namespace."""
+    return f"queue {queue} belongs to other namespaces than {namespace}"
 
 
 def restricted_queues(

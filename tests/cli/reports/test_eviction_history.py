@@ -77,7 +77,7 @@ def test_a_view_that_opens_later_knows_why_and_for_whom():
 
 @pytest.mark.parametrize("groups", [[], [PodGroup(ObjectMeta(name="g", namespace="a"))]])
 def test_a_group_has_the_evictions_of_pods_that_are_gone(groups):
-    site = site_of_objects([event_of(member("g-0", "n1", **{"pod-group-name": "g"})), *groups])
+    site = site_of_objects([event_of(member("g-0", "n1", **{"pod-group-name": "g"})), WINNER, *groups])
 
     assert "/pods/b/urgent" in site.get("/jobs/a/g/PodGroup").html
     assert recent_evictions(site.snapshot)[0].job == (JobKey("a", "g") if groups else None)
@@ -137,16 +137,18 @@ def test_only_evictions_count_and_only_so_many():
 @pytest.mark.parametrize(
     ("reason", "message", "known"),
     [
-        ("Preempted", "Preempted by the replacement of pod b/m (reason: Reclaim)", ("Reclaim", ("b", "m"))),
-        ("Preempted", "Preempted by podgroup b/g for pod b/m on node n (reason: Preempt)", ("Preempt", ("b", "m"))),
-        ("StaleGangEvicted", "below its minimum", ("Stale", None)),
-        ("FaultyPodEvicted", "its device is tainted", ("DeviceFault", None)),
+        ("Preempted", "Preempted by pod b/m on node n (reason: Reclaim)", "Preempted"),
+        ("StaleGangEvicted", "below its minimum", "Stale"),
+        ("FaultyPodEvicted", "its device is tainted", "DeviceFault"),
     ],
 )
-def test_each_kind_of_event_gives_its_reason(reason, message, known):
-    event = replace(event_of(member("web-1", "n1")), reason=reason, message=message)
+def test_an_event_without_annotations_gives_its_reason_and_its_message_as_it_is(reason, message, known):
+    event = event_of(member("web-1", "n1"))
+    event = replace(event, metadata=replace(event.metadata, annotations={}), reason=reason, message=message)
 
-    assert [(one.reason, one.preemptor) for one in recent_evictions(site_of_objects([event]).snapshot)] == [known]
+    (one,) = recent_evictions(site_of_objects([event]).snapshot)
+
+    assert (one.reason, one.message, one.preemptor) == (known, message, None)
 
 
 def history(**rest):

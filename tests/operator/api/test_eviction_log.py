@@ -19,11 +19,8 @@ from dra_operator.roles.scheduler.writers.podgroups import GroupWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.bindrequests import BindPromise
-from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.eviction_causes import EvictionCause
-from dra_scheduling.model.eviction_events import PREEMPTED, read_preemption
 
 VICTIM, PREEMPTOR = pod("victim"), pod("p")
 FOR_A_JOB = (EvictionCause.PREEMPT, EvictionCause.RECLAIM, EvictionCause.CONSOLIDATE, EvictionCause.OVERRUN)
@@ -109,7 +106,7 @@ def test_the_log_has_the_names_that_the_event_of_a_node_lacks() -> None:
 
 
 @pytest.mark.parametrize(("cause", "is_named"), [(EvictionCause.MISSING_NODES, True), (EvictionCause.RECLAIM, False)])
-async def test_the_message_for_a_victim_of_missing_nodes_names_them_and_can_be_read_back(api, cause, is_named):
+async def test_the_message_for_a_victim_of_missing_nodes_names_them(api, cause, is_named):
     request, terms = bind_request(PREEMPTOR, "gpu-0"), BindPromise(reason="Reclaim", missing_nodes=tuple("abcdef"))
     request = replace(request, spec=replace(request.spec, promise=terms))
 
@@ -118,4 +115,3 @@ async def test_the_message_for_a_victim_of_missing_nodes_names_them_and_can_be_r
 
     (message,) = (one["why"] for one in logs if one["event"] == "evicted pod")
     assert ("nodes a, b, c, d and 2 more were missing" in message) == is_named
-    assert read_preemption(KubernetesEvent(ObjectMeta(), reason=PREEMPTED, message=message)) == ("default/p", cause)

@@ -1,6 +1,7 @@
 """New pods wait for a field that this release does not know, running ones stay, and all commands name it."""
 
 import json
+from collections import Counter
 from types import SimpleNamespace
 
 import pytest
@@ -104,6 +105,13 @@ def test_commands_name_the_field_of_a_dump_until_it_is_accepted(field):
         assert gate in dra(*command, text=dump).out, command
         accepted = dra(*command, "--feature-gates", gate, text=dump)
         assert (accepted.code, "unknown" in accepted.out) == (0, False), accepted
+
+
+@pytest.mark.parametrize("field", CASES)
+def test_check_names_the_field_once_for_each_object(field):
+    found = json.loads(dra("check", "-", "-o", "json", text=as_text(submit(ForeignSite(1), CASES[field]))).out)
+
+    assert set(Counter(one["object"] for one in found if f"ignore:{field}=" in one["message"]).values()) == {1}
 
 
 @pytest.mark.parametrize("field", CASES)

@@ -25,7 +25,7 @@ from dra_scheduling.model.crds.device_usage import DailyUsage, DailyUsageStatus,
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.events import InvolvedObject, KubernetesEvent
-from dra_scheduling.model.eviction_events import PREEMPTED, victim_annotations
+from dra_scheduling.model.eviction_events import CAUSE, PREEMPTED, PREEMPTOR, victim_annotations
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import INITIALIZED_LABEL, UNSCHEDULABLE, Node, Pod
@@ -154,7 +154,10 @@ class Morning:
             api.put(with_uid(claim))
         for number, one in enumerate(self._played.evictions.done):
             pod, time = one.pod, time_of(one.time)
-            name, notes = f"{pod.key.name}.{number}", victim_annotations(pod)
+            name, notes = (
+                f"{pod.key.name}.{number}",
+                victim_annotations(pod) | {CAUSE: one.reason, PREEMPTOR: str(one.preemptor)},
+            )
             meta = ObjectMeta(name=name, namespace=pod.key.namespace, annotations=notes, creation_timestamp=time)
             message = f"Preempted by pod {one.preemptor} on node {pod.spec.node_name} (reason: {one.reason})"
             about = InvolvedObject("Pod", *pod.key, pod.metadata.uid)

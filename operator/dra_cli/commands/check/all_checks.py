@@ -35,7 +35,7 @@ from dra_reports.text.subjects import ManifestSubject, subject_of
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.unknown_fields import field_text, path_of, unknown_fields_in
+from dra_scheduling.basics.unknown_fields import UNKNOWN_FIELD, blocking_field, field_text, path_of, unknown_fields_in
 from dra_scheduling.charges.unlisted_classes import unlisted_classes
 from dra_scheduling.cycle.nodes.launchable_room import LaunchableRoom
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -169,9 +169,10 @@ class _Checks:
         if isinstance(value, Pod) and value.key not in self._replicas:
             return
         root = "$.spec" if isinstance(value, ResourceClaimTemplate) else "$"
-        for field in unknown_fields_in(value, self._empty.cluster.features):
-            if not any(field in one.message for one in remarks):
-                yield warning(f"{root}.{path_of(field)}", field_text("it", field))
+        features = self._empty.cluster.features
+        fields = unknown_fields_in(value, features)
+        quoted = blocking_field(fields, features) if any(one.reason == UNKNOWN_FIELD for one in remarks) else ""
+        yield from (warning(f"{root}.{path_of(one)}", field_text("it", one)) for one in fields if one != quoted)
 
     def _of(self, value: KubernetesObject) -> Remarks:
         match value:

@@ -22,6 +22,8 @@ class Remark(msgspec.Struct, frozen=True):
     severity: Severity
     path: str
     message: str
+    reason: str = ""
+    """That of the refusal that the message quotes, where another check could say the same."""
 
 
 class Finding(msgspec.Struct, frozen=True, kw_only=True, order=True):
@@ -53,11 +55,11 @@ def findings_blocks(findings: Sequence[Finding], printed: Collection[Finding] = 
     return [text, figures] if text else [figures]
 
 
-def error(path: str, message: str) -> Remark:
+def error(path: str, message: str, reason: str = "") -> Remark:
     """Return a remark about something that can never work as written."""
-    return Remark(Severity.ERROR, path, message)
+    return Remark(Severity.ERROR, path, message, reason)
 
 
-def warning(path: str, message: str) -> Remark:
+def warning(path: str, message: str, reason: str = "") -> Remark:
     """Return a remark about something that may be meant."""
-    return Remark(Severity.WARNING, path, message)
+    return Remark(Severity.WARNING, path, message, reason)

@@ -89,7 +89,9 @@ class GroupChecks:
                 yield warning("$.spec.schedulingBackoff", "this has no effect: the group is tried until it is placed")
             job = self.jobs.get(JobKey(*key_of(value), KIND_NAMES[type(value)]))
             if job is not None and job.fault is not None:
-                yield (warning if job.fault.reason == UNKNOWN_FIELD else error)("$.spec", job.fault.message)
+                yield (warning if job.fault.reason == UNKNOWN_FIELD else error)(
+                    "$.spec", job.fault.message, job.fault.reason
+                )
             elif job is not None:
                 yield from self._member_remarks(job)
                 if isinstance(value, PodGroup) and not value.metadata.owner_references:

@@ -4,10 +4,13 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_cli.commands.check.device_classes import is_gpu
 from dra_cli.commands.check.findings import Remark, Remarks, error, warning
 from dra_scheduling.basics.features import PARTITIONABLE_DEVICES, Features
 from dra_scheduling.basics.mappings import grouped
+from dra_scheduling.basics.unknown_fields import UNKNOWN_FIELD
 from dra_scheduling.devices import INCOMPLETE, PoolIndex
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import portion, shared_by_default, sizes_of
@@ -111,6 +114,8 @@ def pool_remarks(slices: Iterable[ResourceSlice], features: Features) -> Found:
             shown.append(SliceRemark(mates[0].metadata.name, warning("$.spec.devices", message)))
         if problem is not None:
             whole = _closed(mates[0], "$.spec.pool", problem.text, warning if problem.reason == INCOMPLETE else error)
+            if problem.has_unknown_field:
+                whole = whole._replace(remark=replace(whole.remark, reason=UNKNOWN_FIELD))
             shown = [*places, *shown] if (places := list(_places(mates, features))) else [whole]
         for at in shown:
             found[at.name].append(at.remark)

@@ -94,7 +94,7 @@ class Fitting:
         if isinstance(parsed, Refusal):
             grade = error if parsed.reason == INVALID_CLAIM else warning
             if parsed.reason != CLASS_MISSING or self._devices.classes.classes or self._knows_devices:
-                yield grade(path, f"is never served as it stands: {parsed.message}")
+                yield grade(path, f"is never served as it stands: {parsed.message}", parsed.reason)
             return
         content = str(write_value(spec))
         if content in self._served:

@@ -16,7 +16,7 @@ from dra_operator.api_resources import BIND_REQUESTS, DAILY_USAGES, OPTIONAL, QU
 from dra_operator.settings import Role
 from dra_reports.text.blocks import SHOWN, some_of
 from dra_scheduling.basics.refusals import in_short
-from dra_scheduling.basics.unknown_fields import field_text, is_preference, unknown_fields_in
+from dra_scheduling.basics.unknown_fields import field_finding, field_remedy, is_preference, unknown_fields_in
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.other_podgroups import CoschedulingPodGroup, VolcanoPodGroup
 from dra_scheduling.model.crds.podgroups import GroupObject, PodGroup
@@ -149,5 +149,5 @@ async def check_fields(cluster: ExaminedCluster, installation: Installation) -> 
 
 def _of_field(field: str, names: list[str]) -> Diagnosis:
     subject = f"{names[0]} (and {len(names) - 1} more)" if names[1:] else names[0]
-    message, _, remedy = field_text(subject, field).partition("; ")
+    message, remedy = field_finding(subject, field), field_remedy(field)
     return Diagnosis(Health.NOTE if is_preference(field) else Health.WARNING, message, remedy, tuple(names))

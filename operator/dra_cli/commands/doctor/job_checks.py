@@ -34,6 +34,7 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import WRITER_LABEL, Shard
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import BatchJob, OwnerObject
+from dra_scheduling.queues.queue_access import CLOSED_REMEDY, closed_text
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.queue_warnings import parent_warning, queue_warnings
 from dra_scheduling.queues.quota_waits import QuotaWaitCause, stored_wait
@@ -79,10 +80,9 @@ def queue_findings(
         for error in tree.errors(name)
     ]
     found += _suspicious_queues(objects, shard, has_remainder=tree.has_remainder)
-    for refusal, some in grouped_by(pending, state.jobs.access_refusal).items():
-        if refusal is not None:
-            cause, _, remedy = refusal.message.partition(": ")
-            found.append(_of_pods(cause, remedy, some))
+    refused = filter(state.jobs.access_refusal, pending)
+    by_cause = grouped_by(refused, lambda pod: closed_text(state.jobs.job_of(pod).charged_queue, pod.key.namespace))
+    found += (_of_pods(cause, CLOSED_REMEDY, some) for cause, some in by_cause.items())
     for name in sorted({DEFAULT_QUEUE, *waiting} - {""}):
         pods = waiting.get(name, ())
         if name not in tree.objects and tree.refusal(name):

@@ -147,7 +147,10 @@ class _Remedies(NamedTuple):
             return f"{NOT_COVERED}; or {own}"
         if not self.has_policies:
             return f"{own}; or, from Kubernetes 1.36 on, {ALL_DEVICES}: docs/operate/other-schedulers.md"
-        return REMEDY if own.startswith(OWN_NODES) else f"{own}; or {ALL_DEVICES}: docs/operate/other-schedulers.md"
+        is_unprepared = not any(_own_taints(one, self.terms) for one in self.nodes.values())
+        if is_unprepared and not _untainted(self.used.values(), self.terms):
+            return REMEDY
+        return f"{own}; or {ALL_DEVICES}: docs/operate/other-schedulers.md"
 
     def own_nodes(self, rivals: Sequence[Pod]) -> str:
         how = BY_ADMISSION if self.has_policies else BY_TEMPLATES

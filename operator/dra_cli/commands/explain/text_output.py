@@ -39,7 +39,7 @@ def pod_title(explanation: Explanation, summary: WaitSummary | None = None) -> s
     """Return the pod with its state, and the job that it is part of."""
     name = f"Pod {explanation.pod.key}"
     is_repeated = summary is not None and summary.cause == f"it {explanation.outcome}"
-    outcome = explanation.outcome.partition(", ")[0] if is_repeated else explanation.outcome
+    outcome = explanation.brief_outcome if is_repeated and explanation.brief_outcome else explanation.outcome
     return f"{name}: {outcome}" + (f", in {summary.subject}" if summary and summary.subject != name else "")
 
 

@@ -45,7 +45,6 @@ _LISTS = frozenset({JobField.TRES, JobField.POD_SETS, JobField.FLAVORS, JobField
 _NO_LIMIT = NOTHING | {"unlimited", "infinite", "inf", "partition_limit"}
 _BLANK = frozenset({"", "-"})
 _STEP_NAMES = frozenset({"batch", "extern"})
-_FLAG = ": pass --"
 """In the message about a cell that is ambiguous."""
 _LONGEST_CELL = 100
 _LEAST_BYTES = 10**8
@@ -74,9 +73,9 @@ _PART = re.compile(rf"(?:^|,) *(?:(gres/shard|gres/mps)[^,=]*|gres/gpu:[^,=]*(?:
 
 
 class _RowError(Exception):
-    def __init__(self, field: JobField | None, message: str) -> None:
-        super().__init__(message)
-        self.field = field
+    def __init__(self, field: JobField | None, message: str, flags: str = "") -> None:
+        super().__init__(f"{message}: pass {flags}" if flags else message)
+        self.field, self.flags = field, flags
 
 
 def names_mig(text: str) -> bool:
@@ -100,8 +99,7 @@ def sheet_jobs(file: str, sheet: JobSheet, date_order: str, decimal: str, shares
         except _RowError as error:
             column = str(sheet.columns[error.field]) if error.field in sheet.columns else ""
             # One flag settles all rows that are ambiguous in the same way.
-            flag = str(error).partition(_FLAG)[2]
-            problems.setdefault(flag or row.line, InputProblem(file, f"line {row.line}", column, str(error)))
+            problems.setdefault(error.flags or row.line, InputProblem(file, f"line {row.line}", column, str(error)))
             if len(problems) == MOST_PROBLEMS:
                 problems[None] = InputProblem(file, "", "", f"the rows below line {row.line} were not checked")
                 break
@@ -183,7 +181,7 @@ class _RowReader:
         self._row = row
         is_sacct, cells = self._sheet.is_sacct, row.cells
         if is_sacct and JobField.ID not in cells and cells.get(JobField.NAME) in _STEP_NAMES:
-            raise _RowError(JobField.NAME, "expected no steps without the column JobID: pass --allocations to sacct")
+            raise _RowError(JobField.NAME, "expected no steps without the column JobID", "--allocations to sacct")
         if why := self._why_left_out():
             if why == _NEVER_RAN and (waiting := self._waiting_job()):
                 self.backlog.append(waiting)
@@ -317,7 +315,7 @@ class _RowReader:
                 raise expected(f"at most {_LONGEST_CELL} characters", text)
             return read(field, text)
         except CellError as error:
-            raise _RowError(field, str(error)) from error
+            raise _RowError(field, error.problem, error.flags) from error
 
     def _optional[T](
         self, field: JobField, read: Callable[[JobField, str], T], nothing: frozenset[str] = NOTHING
@@ -445,7 +443,7 @@ class _RowReader:
         if not self._is_empty(whole) or self._is_empty(each):
             return self._optional(whole, read) or 0.0
         if JobField.NODES not in self._row.cells:
-            raise _RowError(each, "expected the number of pods beside it: pass --column nodes=NAME")
+            raise _RowError(each, "expected the number of pods beside it", "--column nodes=NAME")
         return self._read(each, read) * self._read(JobField.NODES, self._whole)
 
     def _gpus(self, field: JobField, text: str) -> float:
@@ -496,7 +494,7 @@ class _RowReader:
         try:
             seconds = self._span(field, text)
         except CellError as error:
-            if _FLAG in str(error):
+            if error.flags:
                 raise
             raise expected("a time such as 2026-03-14 08:00:00, or a number of seconds", text) from error
         if field in self._as_seconds and self._first_moment is None:

@@ -18,7 +18,11 @@ _MOST_DIGITS = 20
 
 
 class CellError(ValueError):
-    """A cell that is wrong or ambiguous."""
+    """A cell that is wrong or ambiguous. `flags` are those that would settle it, in words."""
+
+    def __init__(self, problem: str, flags: str = "") -> None:
+        super().__init__(f"{problem}: pass {flags}" if flags else problem)
+        self.problem, self.flags = problem, flags
 
 
 def expected(what: str, text: str) -> CellError:
@@ -51,7 +55,7 @@ class NumberReader:
         marks = {self._given} if self._given else self._marks() or {self._usual}.intersection(text)
         if len(marks) != 1:
             less, more = sorted(values, key=abs)
-            raise CellError(f'"{text}" is {less:g} or {more:g}: pass --decimal point or --decimal comma')
+            raise CellError(f'"{text}" is {less:g} or {more:g}', "--decimal point or --decimal comma")
         return readings[next(iter(marks))]
 
     def amount(self, text: str, units: Mapping[str, float], unit: float, what: str) -> float:

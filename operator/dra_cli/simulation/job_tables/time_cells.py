@@ -105,7 +105,7 @@ class DateReader:
             raise expected(f"{DATE_ORDERS[order]} first, as {source}", day)
         if not order and len(set(readings.values())) > 1:
             message = f'"{day}" has the day or the month first, and no other row decides'
-            raise CellError(f"{message}: pass --date-order dmy or --date-order mdy")
+            raise CellError(message, "--date-order dmy or --date-order mdy")
         return readings[order or "dmy"]
 
     @cached_property

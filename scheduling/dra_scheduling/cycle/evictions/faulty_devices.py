@@ -19,7 +19,6 @@ from dra_scheduling.model.eviction_causes import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.victims import mass_fault_guard
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff
 from dra_scheduling.victims.final_check import OnFaultyDevice, eviction_obstacle
 from dra_scheduling.victims.mass_fault_guard import CALMING, FaultWaves, MassFault, added_at, listed_faults
@@ -48,6 +47,7 @@ class FaultState(Value, frozen=True):
     evicting: tuple[ObjectKey, ...] = ()
     spared: tuple[tuple[ObjectKey, str], ...] = ()
     next_look: float | None = None
+    guarded: tuple[tuple[ObjectKey, GuardState], ...] = ()
 
 
 def _are_of_node(faults: Sequence[DeviceFault]) -> bool:
@@ -75,8 +75,9 @@ class FaultEvictions(LoopPart):
         self._decided: list[EvictionRequest] = []
         for key in state.evicting:
             self._faults.judge(key, is_evicting=True)
+        guarded = dict(state.guarded)
         for key, why in state.spared:
-            self._faults.judge(key, spared=why, guard=mass_fault_guard.stored_guard(why))
+            self._faults.judge(key, spared=why, guard=guarded.get(key))
         self._faults.watchers.append(self._touch)
 
     def saved(self) -> Mapping[str, object]:
@@ -88,6 +89,7 @@ class FaultEvictions(LoopPart):
             evicting=tuple(sorted(self._faults.evicting)),
             spared=tuple(sorted(self._faults.spared.items())),
             next_look=self._next_look,
+            guarded=tuple(sorted(self._faults.guarded.items())),
         )
         return {"faults": state}
 

@@ -76,7 +76,9 @@ class StayNotices:
         """Return the notices that are due; they count as reported."""
         new = [one for one in kept if self._is_new(one, now)][:MOST_NOTICES]
         self.last.update({one.claim.metadata.uid: (one.message, now) for one in new})
-        return tuple(Stay(claim=one.claim, notice=one.message) for one in new)
+        return tuple(
+            Stay(claim=one.claim, notice=one.message, is_merge_over_budget=one.is_merge_over_budget) for one in new
+        )
 
     def keep_only(self, uids: frozenset[str]) -> None:
         """Forget all other NodeClaims."""

@@ -757,7 +757,7 @@ class VictimSearch:
             is_cut=is_cut,
             forms=tuple(forms),
             gave_up=gave_up,
-            is_proof=forms[0] == ALL_GONE,
+            is_proof=self._is_proof and not is_limited,
             refused_on=None if is_limited else refused_on,
         )
 

@@ -9,6 +9,7 @@ from dra_operating.loop import run_briefly
 from dra_operating.objects import bind_request
 from dra_operator.api.events import Recorder
 from dra_operator.roles.binder.role import EventReport
+from dra_scheduling.jobs.job_names import Pseudonym
 
 
 @pytest.mark.parametrize(
@@ -51,3 +52,23 @@ async def test_a_victim_is_told_who_preempted_it(group: str, named: str) -> None
 
     told = {one["involvedObject"]["name"]: one["message"] for one in api.objects.values()}
     assert told["victim"] == f"Preempted by {named} on node n1 (reason: Preempt)"
+
+
+@pytest.mark.parametrize(
+    ("namespace", "notes"),
+    [
+        ("default", {"preemptor": "default/p"}),
+        ("other", {"preemptor": "1234", "made-room-for": "pod 1234 of queue lab"}),
+    ],
+)
+async def test_the_event_of_a_victim_has_its_last_cause_and_preemptor_but_no_foreign_name(namespace, notes) -> None:
+    api = MemoryApi()
+    recorder = Recorder(api, "tester", ManualClock(), identify=lambda *_: Pseudonym("1234", "lab"))
+    preemptor = replace(pod("p"), metadata=replace(pod("p").metadata, namespace=namespace, uid="1234"))
+
+    for cause in ("Preempt", "Reclaim"):
+        EventReport(recorder).evicted(bind_request(preemptor, "gpu-0"), preemptor, pod("victim"), cause)
+    await run_briefly(recorder.run())
+
+    (stored,) = (one["metadata"]["annotations"] for one in api.objects.values() if one["reason"] == "Preempted")
+    assert stored == {f"dra-scheduler.dev/{key}": text for key, text in (notes | {"cause": "Reclaim"}).items()}

@@ -32,7 +32,6 @@ from dra_cli.terminal.output import emit
 from dra_reports.text.blocks import counted
 from dra_reports.text.problems import UnusableInputError, raise_if_any
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.disruption.methods import FORBIDDEN_MERGE
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import Pod
@@ -98,11 +97,7 @@ def print_replay(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
 
 def _forbidden_merges(replay: JobReplay, run: str) -> Iterator[str]:
     """Yield for each NodePool the first merge that would have paid, and that its budgets did not allow."""
-    first: dict[str, str] = {}
-    for text, pool in replay.api.stay_events.items():
-        if text.startswith(FORBIDDEN_MERGE):
-            first.setdefault(pool, text)
-    for text in first.values():
+    for text in replay.api.forbidden_merges.values():
         yield f"in the run {run!r}, {text}" if run else text
 
 
