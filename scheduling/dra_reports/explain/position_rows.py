@@ -9,7 +9,8 @@ from dra_reports.explain.workload_pods import WorkloadIndex
 from dra_reports.listings.queue_positions import positions_in, start_text
 from dra_reports.snapshots.snapshot import Snapshot
 from dra_reports.snapshots.written_state import published, published_queue, written_position
-from dra_reports.status.queue_positions import SHOWN_NODES, QueuePositions, passed_over, stored_position
+from dra_reports.status.position_format import SHOWN_NODES
+from dra_reports.status.queue_positions import QueuePositions, passed_over, stored_position
 from dra_reports.status.waiting_jobs import ordering_queue
 from dra_scheduling.basics.refusals import did_you_mean, in_short
 from dra_scheduling.basics.times import time_of

@@ -11,7 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_reports.status.fault_messages import fault_condition
-from dra_reports.status.queue_positions import IN_LINE, position_condition
+from dra_reports.status.position_format import IN_LINE, position_condition
 from dra_reports.status.waiting_jobs import is_in_no_line
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA

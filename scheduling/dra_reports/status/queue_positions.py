@@ -6,23 +6,18 @@ from math import inf
 from typing import NamedTuple
 
 from dra_reports.status.expected_starts import FORECAST_STEPS, Forecast, forecast, has_place_ahead
+from dra_reports.status.position_format import IN_LINE, read_position
 from dra_reports.status.waiting_jobs import WaitingJob, is_in_no_line, jobs_in_queue_order
-from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.conditions import Condition, condition_of
+from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.crds.podgroups import PodGroup, QueuePosition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import POD_SCHEDULED, Pod
 
-IN_LINE, RESERVED, UNRESERVED = "InLine", "RoomReserved", "NoRoomReserved"
-SHOWN_NODES = 5
 TOLERANCE, LEAST_SHIFT = 0.2, 300.0
 """A position is reported again once it, or the wait that is left, has changed by a fifth; a time by five minutes."""
-_MESSAGE = re.compile(
-    r"position ([0-9]{1,9}) in line(?:; expected to start by ([^;]+))?(?:; has reserved (.+?)(?: and [0-9]+ more)?)?"
-)
 _RECLAIM_DELAY = re.compile(r"reclaim: delayed until ([-0-9T:]{19}Z)")
 
 
@@ -98,23 +93,6 @@ def is_outdated(reported: QueuePosition | None, place: QueuePosition, now: float
         return reported.expected_start != place.expected_start
     before, start = seconds_of(reported.expected_start), seconds_of(place.expected_start)
     return abs(start - before) > max(TOLERANCE * (min(before, start) - now), LEAST_SHIFT)
-
-
-def position_condition(place: QueuePosition) -> Condition:
-    """Return the position as a condition, which the groups of Kubernetes and the CRDs of KAI can store."""
-    parts = [f"position {place.position} in line"]
-    if place.expected_start:
-        parts.append(f"expected to start by {place.expected_start}")
-    if place.reserved_nodes:
-        parts.append(f"has reserved {in_short(place.reserved_nodes, SHOWN_NODES)}")
-    return Condition(IN_LINE, "True", RESERVED if place.reserved_nodes else UNRESERVED, "; ".join(parts))
-
-
-def read_position(stored: Condition) -> QueuePosition | None:
-    """Return the position in such a condition, with the first few of its nodes; None if it cannot be read."""
-    if (found := _MESSAGE.fullmatch(stored.message)) is None:
-        return None
-    return QueuePosition(int(found[1]), found[2] or "", tuple(found[3].split(", ")) if found[3] else ())
 
 
 def stored_position(cluster: Cluster, key: JobKey) -> QueuePosition | None:

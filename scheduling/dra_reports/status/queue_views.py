@@ -9,7 +9,8 @@ from msgspec.structs import replace
 
 from dra_reports.status.binding_quota import above_quota_text
 from dra_reports.status.expected_starts import has_place_ahead
-from dra_reports.status.queue_positions import LEAST_SHIFT, SHOWN_NODES, QueuePositions, passed_over
+from dra_reports.status.position_format import SHOWN_NODES
+from dra_reports.status.queue_positions import LEAST_SHIFT, QueuePositions, passed_over
 from dra_reports.status.waiting_jobs import ordering_queue
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of

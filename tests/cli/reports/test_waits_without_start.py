@@ -12,7 +12,8 @@ from dra_cases.gpu_clusters import cluster_of
 from dra_reports.explain.position_rows import position_row
 from dra_reports.listings import queue_positions
 from dra_reports.status.group_status import group_report, pod_group_status
-from dra_reports.status.queue_positions import IN_LINE, find_positions, position_condition
+from dra_reports.status.position_format import IN_LINE, position_condition
+from dra_reports.status.queue_positions import find_positions
 from dra_reports.status.queue_views import NamespaceLine, is_line_outdated, namespace_lines
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.jobs.job import JobKey

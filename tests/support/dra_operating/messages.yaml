@@ -450,11 +450,11 @@ conditions:
     UnschedulableOnNodePool:
       PodSchedulingErrors, PreemptionDelayNotElapsed: KAI's form of the same, in `status.schedulingConditions`. The second reason says until when the gang evicts nobody.
     InLine:
-      RoomReserved, NoRoomReserved: The gang waits, with or without a reservation. The message has its position and its expected start.
+      RoomReserved, NoRoomReserved: The gang waits, with or without a reservation. The message has the fixed form `position N in line[; expected to start by TIME][; has reserved NODES]`.
     MinimumReached:
       MinimumReached: The scheduler's record that the gang has started. Only a gang that falls below this has lost a member.
     Stale:
-      BelowMinimum, SubGroupBelowMinimum: The gang or a subgroup has [lost a member](../use/failures.md#when-a-gang-cannot-be-completed). Its other pods may be evicted when the grace period ends.
+      BelowMinimum, SubGroupBelowMinimum: The gang or a subgroup has [lost a member](../use/failures.md#when-a-gang-cannot-be-completed). Its other pods may be evicted when the grace period ends. The message of a subgroup begins with `subgroup NAME of`.
     NeverReady:
       ReadyTimeout: The gang did not get ready in time, and was evicted.
     DeviceFault:

@@ -19,7 +19,8 @@ from dra_operator.roles.scheduler.samplers.queue_positions import (
     QueuePositionSampler,
 )
 from dra_reports.status.group_status import kubernetes_conditions, pod_group_status
-from dra_reports.status.queue_positions import position_condition, stored_position
+from dra_reports.status.position_format import position_condition
+from dra_reports.status.queue_positions import stored_position
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import PodGroup, PodGroupStatus, QueuePosition
