@@ -2,7 +2,6 @@
 
 import io
 import json
-import os
 import re
 from contextlib import redirect_stdout
 from fnmatch import fnmatchcase
@@ -17,6 +16,7 @@ from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import load_text
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider
+from dra_outlets.inputs import FAULTS
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -25,7 +25,6 @@ from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.provisioning.instance_catalogue import Catalogue
 from dra_scheduling.victims.settings import EvictionSettings
 
-FAULTS = Path(os.environ.get("DRA_FAULTS", Path(__file__).parents[3] / "shared" / "corpus" / "faults"))
 CASES = load_yaml(Path(__file__).with_name("known_faults.yaml").read_text())
 SETTINGS = SchedulerSettings(eviction=EvictionSettings(brake=False))
 PAUSES = (1, 10, 25, 80, 80, 80, 400)
