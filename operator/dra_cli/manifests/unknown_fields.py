@@ -8,11 +8,15 @@ from typing import NamedTuple
 import msgspec
 
 from dra_cli.manifests.pod_templates import WorkloadPodTemplate
+from dra_scheduling.basics.refusals import did_you_mean
 from dra_scheduling.model.base import UNKNOWN_FIELDS
 from dra_scheduling.wire import WireFault
 
 FIELDS = Path(__file__).with_name("schema_fields.json")
 POD_SPEC = "io.k8s.api.core.v1.PodSpec"
+OBJECT_META = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta"
+SIMILARITY = 0.75
+"""Just takes in one wrong letter of four."""
 UNKNOWN = "expected a field that Kubernetes knows: it drops or refuses this one"
 _PLAIN: Mapping[str, type] = {"string": str, "boolean": bool, "int32": int, "int64": int}
 _BOUNDS = {"int32": 2**31, "int64": 2**63}
@@ -43,7 +47,7 @@ class _Schema(msgspec.Struct, frozen=True):
 def schema_faults(raw: Mapping[str, object], templates: Iterable[WorkloadPodTemplate] = ()) -> SchemaFaults:
     """Return what no supported Kubernetes takes; of custom kinds, in their pod templates.
 
-    Metadata and status are left out: the one has rules of its own, and a server wrote the other.
+    Of metadata only the names of the fields count, since it has rules of its own. A status is a server's.
     """
     found = SchemaFaults([], [])
     name = _schema().kinds.get(f"{raw.get('apiVersion')} {raw.get('kind')}")
@@ -51,7 +55,19 @@ def schema_faults(raw: Mapping[str, object], templates: Iterable[WorkloadPodTemp
         _walk({field: value for field, value in raw.items() if field not in {"metadata", "status"}}, name, "$", found)
     for one in templates if name is None else ():
         _walk(one.raw.get("spec"), POD_SPEC, one.path, found)
+        found.unknown.extend(_in_metadata(one.raw, one.path.removesuffix(".spec")))
+    found.unknown.extend(_in_metadata(raw, "$"))
     return found
+
+
+def _in_metadata(raw: Mapping[str, object], path: str) -> list[WireFault]:
+    metadata, known = raw.get("metadata"), _schema().types[OBJECT_META]
+    fields = metadata if isinstance(metadata, Mapping) else ()
+    return [_unknown(f"{path}.metadata", field, known) for field in fields if field not in known]
+
+
+def _unknown(path: str, field: object, known: Iterable[str]) -> WireFault:
+    return WireFault(f"{path}.{field}", UNKNOWN + did_you_mean(str(field), known, SIMILARITY))
 
 
 def built_in_kinds() -> Collection[str]:
@@ -95,7 +111,7 @@ def _walk_fields(value: Mapping[str, object], known: Mapping[str, str], path: st
     for field, item in value.items():
         if field not in known:
             if field != UNKNOWN_FIELDS:
-                found.unknown.append(WireFault(f"{path}.{field}", UNKNOWN))
+                found.unknown.append(_unknown(path, field, known))
         elif type(item) is not str or known[field] != "string":
             _walk(item, known[field], f"{path}.{field}", found)
 

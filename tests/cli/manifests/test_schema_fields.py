@@ -33,6 +33,8 @@ def warned(text: str) -> set[str]:
         (JOB, "resourceclaims: []", "$.spec.template.spec.resourceclaims"),
         (JOB.replace("{template", "{replicas: 1, template"), "", "$.spec.replicas"),
         (RAY, "resourceclaims: []", "$.spec.headGroupSpec.template.spec.resourceclaims"),
+        (POD.replace("name: p", "name: p, lables: {}"), "", "$.metadata.lables"),
+        (RAY.replace("template: {", "template: {metadata: {lables: {}}, "), "", ".template.metadata.lables"),
         (POD, "volumes: [{name: v, emptydir: {}}]", "$.spec.volumes[0].emptydir"),
     ],
 )

@@ -7,12 +7,10 @@ from dra_cli.commands.check.device_classes import class_remarks, uncharged_remar
 from dra_cli.commands.check.device_taints import devices_of, fault_remarks, rule_remarks
 from dra_cli.commands.check.empty_cluster import EmptyCluster
 from dra_cli.commands.check.failure_policies import counting_jobs, job_set_remarks, ungrouped_jobs
-from dra_cli.commands.check.findings import Finding, Remark, Remarks, Severity, error, warning
+from dra_cli.commands.check.findings import Finding, Remark, Remarks, Severity, error, warning, warnings_of
 from dra_cli.commands.check.instance_type_drift import ProducedNodes
 from dra_cli.commands.check.job_metadata import (
-    metadata_remarks,
     misplaced_share_remarks,
-    priority_class_remarks,
     scheduler_remarks,
     uncounted_share_remarks,
 )
@@ -28,6 +26,7 @@ from dra_cli.commands.check.topology_terms import TopologyChecks
 from dra_cli.commands.check.two_ways import stopped_plugin_remarks, two_way_remarks
 from dra_cli.commands.check.uncounted_resources import bounded_queues, uncounted_text
 from dra_cli.commands.check.unservable_claims import Fitting
+from dra_cli.emulation.ignored_metadata import PRIORITY_CLASS_PATH, ignored_metadata, priority_class_faults
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.api_validation.claim_fields import claim_faults
@@ -127,7 +126,8 @@ class _Checks:
         yield from self._of_other_schedulers()
         for workload in filter(self._is_ours, self._manifests.workloads):
             subject = ManifestSubject(workload.kind, workload.key)
-            yield from ((subject, remark) for remark in metadata_remarks(workload.metadata, self._priority_classes))
+            ignored = ignored_metadata(workload.metadata, self._priority_classes)
+            yield from ((subject, remark) for remark in warnings_of(ignored))
             templates = (one.raw for one in workload.templates)
             yield from ((subject, remark) for remark in misplaced_share_remarks(workload.metadata, templates))
             yield from ((subject, remark) for remark in job_set_remarks(workload))
@@ -221,8 +221,8 @@ class _Checks:
         yield from self._groups.pod_remarks(pod)
         if pod.spec.scheduler_name in (names := self._manifests.settings.scheduler_names):
             classes = self._priority_classes
-            yield from metadata_remarks(pod.metadata, classes)
-            yield from priority_class_remarks(pod.spec.priority_class_name, "$.spec.priorityClassName", classes)
+            yield from warnings_of(ignored_metadata(pod.metadata, classes))
+            yield from warnings_of(priority_class_faults(pod.spec.priority_class_name, PRIORITY_CLASS_PATH, classes))
             if has_uncounted_fraction(self._groups.jobs, pod):
                 yield warning("$.metadata.annotations", UNCOUNTED_FRACTION)
         elif pod.metadata.controller is None:

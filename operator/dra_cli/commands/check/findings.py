@@ -1,7 +1,8 @@
 """One thing that is wrong (`error`) or suspicious (`warning`) in one object."""
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from enum import StrEnum
+from itertools import starmap
 
 import msgspec
 
@@ -63,3 +64,8 @@ def error(path: str, message: str, reason: str = "") -> Remark:
 def warning(path: str, message: str, reason: str = "") -> Remark:
     """Return a remark about something that may be meant."""
     return Remark(Severity.WARNING, path, message, reason)
+
+
+def warnings_of(faults: Iterable[tuple[str, str]]) -> Remarks:
+    """Yield a warning for each path and message."""
+    return starmap(warning, faults)

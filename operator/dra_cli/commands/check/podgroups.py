@@ -3,8 +3,8 @@
 from collections import Counter
 from collections.abc import Iterable
 
-from dra_cli.commands.check.findings import Remarks, error, warning
-from dra_cli.commands.check.job_metadata import priority_class_remarks, time_remarks
+from dra_cli.commands.check.findings import Remarks, error, warning, warnings_of
+from dra_cli.emulation.ignored_metadata import PRIORITY_CLASS_PATH, priority_class_faults, time_faults
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.refusals import in_short
@@ -83,7 +83,7 @@ class GroupChecks:
             for number, level in enumerate(value.spec.levels):
                 yield from self._label_remarks([level.node_label], f"$.spec.levels[{number}].nodeLabel")
         elif isinstance(value, PodGroup | KubernetesGroup | OtherPodGroup):
-            yield from time_remarks(value.metadata)
+            yield from warnings_of(time_faults(value.metadata))
             yield from _phase_remarks(value)
             if isinstance(value, PodGroup) and value.spec.scheduling_backoff == 1:
                 yield warning("$.spec.schedulingBackoff", "this has no effect: the group is tried until it is placed")
@@ -96,7 +96,7 @@ class GroupChecks:
                 yield from self._member_remarks(job)
                 if isinstance(value, PodGroup) and not value.metadata.owner_references:
                     name, classes = value.spec.priority_class_name, self.jobs.priority_classes
-                    yield from priority_class_remarks(name, "$.spec.priorityClassName", classes)
+                    yield from warnings_of(priority_class_faults(name, PRIORITY_CLASS_PATH, classes))
                 for constraint, path in _constraints(value, job).items():
                     yield from self._constraint_remarks(constraint, path)
 
