@@ -12,6 +12,8 @@ from dra_reports.listings.device_racks import natural_order
 ROWS = 100
 MOST_DIGITS = 9
 SORT = "sort"
+ANSWER = "answer"
+"""Names the answer to a form in a query. Its page is asked only if the server no longer has it."""
 type SortKeys[T] = Mapping[str, Callable[[T], str | float | None]]
 """The value of a row in each column that sorts, by the column's title in lower case and with hyphens."""
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import math
+import secrets
 import time
 from collections.abc import Callable
 from contextlib import suppress
@@ -14,15 +15,17 @@ from aiohttp import WSCloseCode, WSMsgType, web
 from aiohttp.http_exceptions import HttpProcessingError
 
 from dra_cli.ui.browser_ticket import REFUSAL, BrowserTicket
-from dra_cli.ui.page_contract import PageError, PageRequest
+from dra_cli.ui.page_contract import ANSWER, PageError, PageRequest
 from dra_cli.ui.request_guard import SAFETY_HEADERS, RequestGuard
-from dra_cli.ui.routes import ROUTES, request_for
+from dra_cli.ui.routes import ROUTES, PageUrls, request_for
 from dra_cli.ui.sharing.read_rights import NotAdmittedError, Visitor
 from dra_cli.ui.site_thread import SiteThread, WorkRank
 from dra_cli.ui.web_site import HtmlPage
 
 MOST_FORM_BYTES = 4 << 20
 """A form writes up to three bytes for one, so the page's own limit comes first."""
+KEPT_ANSWERS = 50
+"""So many answers to forms can be opened again. A browser would not go back to one that came for a POST."""
 FIRST_LIST_SECONDS = 3.0
 """So long a request waits for the first list, before a page says that it is being read."""
 CLOCK_SECONDS = 10.0
@@ -44,6 +47,7 @@ class WebServer:
         self._guard = guard
         self._change = asyncio.Event()
         self._sockets: set[web.WebSocketResponse] = set()
+        self._answers: dict[tuple[Visitor | None, str], HtmlPage] = {}
         files = Path(__file__).with_name("static").iterdir()
         self._static = {f"static/{path.name}": path for path in files if path.suffix in STATIC_TYPES}
         loop = asyncio.get_running_loop()
@@ -81,7 +85,8 @@ class WebServer:
         socket = web.WebSocketResponse(timeout=1.0, heartbeat=30.0, compress=False, max_msg_size=1024)
         if socket.can_prepare(request):
             return await self._keep_live(socket, request, asked)
-        return await self._answer(asked)
+        kept = self._answers.get((visitor, asked.query.get(ANSWER, "")))
+        return await self._answer(asked) if kept is None else _html(kept)
 
     async def close(self) -> None:
         """Close the sockets of the open pages."""
@@ -92,9 +97,7 @@ class WebServer:
         # The ticket stands for the token, and for no other check.
         if refusal := self._guard.refusal(self._guard.root, request.headers) or ("" if ticket.redeem() else REFUSAL):
             return _response(HTTPStatus.FORBIDDEN, f"{refusal}\n", "text/plain")
-        response = _response(HTTPStatus.SEE_OTHER, "", "text/plain")
-        response.headers["Location"] = ticket.target
-        return response
+        return _redirect(ticket.target)
 
     async def _visitor(self, request: web.BaseRequest) -> Visitor | None:
         if refusal := self._guard.refusal(request.raw_path.partition("?")[0], request.headers):
@@ -120,12 +123,21 @@ class WebServer:
     async def _answer(self, asked: PageRequest) -> web.Response:
         await self._until(lambda: self._thread.is_ready or self._thread.has_failed, FIRST_LIST_SECONDS)
         if self._thread.is_ready:
-            return _html(await self._page(asked, WorkRank.ASKED))
+            page = await self._page(asked, WorkRank.ASKED)
+            return _html(page) if asked.form is None else _redirect(self._keep(asked, page))
         title = "Waiting for the cluster" if self._thread.has_failed else "Reading the cluster"
         waiting = PageError(title, "This page appears as soon as the objects are read.", HTTPStatus.OK)
         response = self._message(asked, waiting)
         response.headers["Refresh"] = "2"
         return response
+
+    def _keep(self, asked: PageRequest, page: HtmlPage) -> str:
+        """Keep the answer to a form for this visitor with these rights, and return its address."""
+        name = secrets.token_hex(8)
+        self._answers[asked.visitor, name] = page
+        if len(self._answers) > KEPT_ANSWERS:
+            del self._answers[next(iter(self._answers))]
+        return PageUrls(self._guard.root, asked).here(**{ANSWER: name})
 
     async def _page(self, asked: PageRequest, rank: WorkRank) -> HtmlPage:
         page = await asyncio.wrap_future(self._thread.page(asked, rank))
@@ -195,6 +207,12 @@ def _text(value: str | bytes | bytearray | web.FileField) -> str:
 def _sendable(text: str) -> str:
     """Return the text without the halves of characters that JSON can hold and UTF-8 cannot."""
     return text.encode(errors="backslashreplace").decode()
+
+
+def _redirect(address: str) -> web.Response:
+    response = _response(HTTPStatus.SEE_OTHER, "", "text/plain")
+    response.headers["Location"] = address
+    return response
 
 
 def _html(page: HtmlPage) -> web.Response:

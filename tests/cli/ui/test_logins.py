@@ -14,7 +14,7 @@ from dra_cli.ui.sharing.access_reviews import ANSWER_SECONDS, MOST_USERS, Access
 from dra_cli.ui.sharing.read_rights import NotAdmittedError, ReviewScope
 from dra_cli.ui.sharing.shared_guard import SharedGuard
 from dra_cli.ui.site_thread import SiteThread
-from dra_cli.ui.web_server import LOG_IN_AGAIN, WebServer
+from dra_cli.ui.web_server import KEPT_ANSWERS, LOG_IN_AGAIN, WebServer
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Pod
@@ -146,6 +146,28 @@ async def test_an_open_page_loses_what_its_user_loses() -> None:
 
         assert [("job-one" in page, "job-two" in page) for page in (first, second)] == [(True, False), (False, True)]
         assert await shown() == LOG_IN_AGAIN
+
+
+async def test_the_answer_to_a_form_is_kept_for_the_same_rights_and_among_the_newest() -> None:
+    server = Server()
+    thread = SiteThread(site_of_objects([read(waiting_pod("one")), read(waiting_pod("two", "second"))]), is_shared=True)
+    await asyncio.to_thread(thread.apply, ())
+    view = RawTestServer(WebServer(thread, server.guard("token")).handle)
+
+    async with TestClient(view, headers={"Authorization": "Bearer good"}) as client:
+
+        async def posted():
+            async with client.post("/view/what-if", data={"manifest": "my text"}, allow_redirects=False) as response:
+                return response.headers["Location"]
+
+        async def shown(address):
+            page = await (await client.get(address)).text()
+            return "my text" in page, "no longer kept" in page
+
+        oldest, *others = [await posted() for _ in range(KEPT_ANSWERS + 1)]
+        assert (await shown(oldest), await shown(others[0])) == ((False, True), (True, False))
+        server.now, server.namespace = ANSWER_SECONDS, "second"
+        assert await shown(others[0]) == (False, True)
 
 
 async def test_only_so_many_tokens_are_remembered() -> None:

@@ -192,6 +192,25 @@ def test_markup_in_a_pasted_manifest_stays_text(view, open_tab) -> None:
     tab.problems[:] = [one for one in tab.problems if f"status of {navigation.value.status}" not in one]
 
 
+def test_the_answer_of_a_what_if_is_there_again_after_a_link_and_a_reload(open_tab) -> None:
+    with ServedView("--example") as example:
+        example.wait_loaded()
+        tab = open_tab(example.url)
+        page = tab.page
+        tab.open("what-if?sample=pod")
+        with page.expect_navigation():
+            page.get_by_role("button", name="Simulate").click()
+        answer, text = page.locator("#answer").text_content(), page.locator("textarea").input_value()
+        with page.expect_navigation():
+            page.locator("#pods a[href*='/nodes/']").click()
+
+        for step in (page.go_back, page.reload):
+            step()
+            assert (page.locator("#answer").text_content(), page.locator("textarea").input_value()) == (answer, text)
+        # The page would report that its server is gone.
+        page.goto("about:blank")
+
+
 FOCUS = """() => {
   const element = document.activeElement, style = getComputedStyle(element), box = element.getBoundingClientRect();
   const name = element.getAttribute("aria-label") || element.labels?.[0]?.textContent || element.textContent;
