@@ -11,14 +11,15 @@ from dra_cli.simulation.whatif.runner import WhatIfRunner, budget_for
 from dra_cli.simulation.whatif.sample_manifests import SAMPLES, queue_sample, sample_text
 from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.terminal.label_selectors import DNS_LABEL
-from dra_cli.ui.page_contract import Later, PageRequest, Rendering
+from dra_cli.ui.page_contract import ANSWER, Later, PageRequest, Rendering
 from dra_reports.text.blocks import counted
 from dra_reports.text.problems import InputProblem
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Node, Pod
 
 MOST_BYTES = 256 * 2**10
-MOST_ROWS = 100
+MOST_ROWS, MOST_NAMED = 100, 5
 PROSPECTS = {
     PodProspect.STARTS: ("Starts", "good", "would start now"),
     PodProspect.EVICTS: ("After pods leave", "warn", "would start once other pods have left"),
@@ -72,6 +73,8 @@ def whatif_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering | 
         verdict = _verdict(answer) if answer else None
         return Rendering("whatif.html", {**values, "answer": answer, "verdict": verdict, "nodes": nodes})
 
+    if form is None and ANSWER in request.query:
+        return shown(WhatIfAnswer(failure="It is no longer kept, or was for somebody else. Paste the manifest again."))
     if form is None or snapshot.is_partial:
         return shown(None)
     if problems := tuple(_form_problems(text, namespace)):
@@ -115,7 +118,14 @@ def _verdict(answer: WhatIfAnswer) -> tuple[str, str]:
     parts += (f"{counted(changed[one], 'waiting pod')} {CHANGES[one]}." for one in CHANGES if changed[one])
     if answer.victims:
         parts.append(f"{counted(len(answer.victims), 'running pod')} would be evicted.")
-    elif not total:
-        parts.append("No running pod would be evicted." if parts else "No pod would start or be evicted for it.")
-    tones = {PROSPECTS[one][1] for one in found or changed} | ({"warn"} if answer.victims else set())
+    elif parts and not total:
+        parts.append("No running pod would be evicted.")
+    # That nothing would change is no answer about a manifest which does not say what was meant.
+    is_doubtful = bool(answer.mistakes or (answer.notes and not parts))
+    if is_doubtful:
+        parts.insert(0, "The manifest may have a mistake." if answer.mistakes else "This answer is incomplete.")
+    parts = parts or ["No pod would start or be evicted for it."]
+    if answer.new_queues:
+        parts.append(f"It creates Queue {in_short(answer.new_queues, MOST_NAMED)}.")
+    tones = {PROSPECTS[one][1] for one in found or changed} | ({"warn"} if answer.victims or is_doubtful else set())
     return " ".join(parts), next((tone for tone in ("bad", "warn", "info", "good") if tone in tones), "info")

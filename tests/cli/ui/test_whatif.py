@@ -31,7 +31,7 @@ from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.simulate import settings_of
 from dra_cli.simulation.whatif.manifest_effect import MOST_TRIES, answers
 from dra_cli.simulation.whatif.pasted_manifest import added_to_cluster, pasted_objects
-from dra_cli.simulation.whatif.question_and_answer import PodProspect, WhatIfDepth, WhatIfQuestion
+from dra_cli.simulation.whatif.question_and_answer import PodProspect, WhatIfAnswer, WhatIfDepth, WhatIfQuestion
 from dra_cli.simulation.whatif.runner import BUSY, MOST_ASKERS, REPLACED, WhatIfRunner
 from dra_cli.simulation.whatif.sample_manifests import SAMPLES, queue_sample, sample_text
 from dra_cli.simulation.whatif.worker_protocol import BEGUN, Ask
@@ -76,9 +76,13 @@ def question(site, text, **more):
     return WhatIfQuestion(text=text, namespace="default", now=snapshot.now, arguments=snapshot.arguments, **more)
 
 
-def all_answers(site, text, **more):
+def asked_answers(site, text, **more):
     asked = question(site, text, **more)
-    return list(answers(asked, added_to_cluster(pasted_objects(asked), asked.namespace, site.snapshot.objects)))
+    return answers(asked, added_to_cluster(pasted_objects(asked), asked.namespace, site.snapshot.objects))
+
+
+def all_answers(site, text, **more):
+    return list(asked_answers(site, text, **more))
 
 
 def answer(site, *raws):
@@ -199,10 +203,9 @@ def test_pods_that_wait_for_one_reason_share_a_row():
 
 
 def test_a_pod_of_another_scheduler_is_told_what_to_set():
-    found = answer(cluster(node("a")), pod("new", schedulerName="default-scheduler", nodeSelektor={}))
+    found = answer(cluster(node("a")), pod("new", schedulerName="default-scheduler"))
 
     assert found.pods[0].message == "It is left to default-scheduler. Set schedulerName: dra-scheduler."
-    assert "$.spec.nodeSelektor" in found.notes[0]
 
 
 def test_a_long_line_is_played_only_on_request():
@@ -298,6 +301,137 @@ def test_the_page_says_what_another_limit_changes(terms, limit, verdict):
     page = site.get("/what-if", {"manifest": text_of(changed_queue(site, "a", limit=limit))})
 
     assert (verdict in page.html, "spec.resources.gpu.limit" in page.html) == (True, True)
+
+
+@pytest.mark.parametrize(
+    ("limit", "shown"),
+    [({"quota": 1}, [("limit", "3", "unlimited")]), ({"limit": 3}, [("quota", "1", "not set")])],
+)
+def test_an_omitted_number_is_shown_as_what_it_means(limit, shown):
+    site = in_queues("2 | a q1 l3 | |")
+    edit = changed_queue(site, "a")
+    edit["spec"]["resources"]["gpu"] = {"overQuotaWeight": 1, **limit}
+
+    assert [(one.field.rpartition(".")[2], one.before, one.after) for one in answer(site, edit).queues] == shown
+
+
+@pytest.mark.parametrize(("limit", "stopped"), [(76, ["moe-train-0", "moe-train-1"]), (77, [])])
+def test_a_lower_limit_stops_the_gang_whose_nodes_are_on_their_way(example, limit, stopped):
+    found = answer(example, changed_queue(example, "language", limit=limit))
+
+    assert [(one.pod.name, one.before, one.after) for one in found.others] == [
+        (name, PodProspect.NEW_NODE, PodProspect.WAITS) for name in stopped
+    ]
+    assert all("would exceed its gpu limit: 77 > 76" in one.message for one in found.others)
+
+
+def test_a_gang_is_told_of_the_limit_of_the_nodepool(example):
+    text = sample_text(SAMPLES["job"], example.snapshot).replace("count: 4", "count: 8")
+
+    ahead = next(asked_answers(example, text.replace('"2"', '"12"').replace("parallelism: 2", "parallelism: 12")))
+
+    assert "the limits of NodePool b200 (cpu: 768)" in ahead.pods[0].wait.cause
+
+
+TEAMS = text_of(
+    node("a"),
+    *gpu_classes(),
+    {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "default"}},
+    {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": "urgent"}, "value": 50},
+    queue("research", {"quota": 2, "spec": {"deviceResources": [{"name": "hopper", "deviceClasses": [GPU_CLASS]}]}}),
+    queue("speech", {"quota": 1, "parent": "research"}),
+)
+SPEECH = """
+apiVersion: scheduling.run.ai/v2
+kind: Queue
+metadata: {name: speech}
+spec: {parentQueue: research, resources: {gpu: {quota: 2}}, deviceResources: [{name: hopper, limit: 2}]}
+"""
+TRAINING = """
+apiVersion: jobset.x-k8s.io/v1alpha2
+kind: JobSet
+metadata: {name: training, namespace: default, labels: {kai.scheduler/queue: speech}}
+spec:
+  replicatedJobs:
+    - name: workers
+      template:
+        spec:
+          template: {spec: {schedulerName: dra-scheduler, priorityClassName: urgent, containers: [{name: c, image: i}]}}
+"""
+CLAIM = f"""
+apiVersion: resource.k8s.io/v1
+kind: ResourceClaim
+metadata: {{name: gpus}}
+spec: {{devices: {{requests: [{{name: gpu, exactly: {{deviceClassName: {GPU_CLASS}, count: 2}}}}]}}}}
+"""
+TYPOS = [
+    (SPEECH, "name: speech", "name: speach", "so this is a new one; did you mean speech?"),
+    (SPEECH, "research", "reserch", "queue reserch, does not exist; did you mean research?"),
+    (SPEECH, "hopper", "hoper", "did you mean hopper?"),
+    (SPEECH, "hopper,", "ada, nodeSelector: {model: l4},", "no ready node has a device of ada"),
+    (SPEECH, "hopper,", "nic, deviceClasses: [nics],", "DeviceClass nics of nic does not exist"),
+    (SPEECH, "quota", "qouta", "expected quota"),
+    (SPEECH, "kind: Queue", "kind: Quota", "does not read them: scheduling.run.ai/v2 Quota"),
+    (SPEECH, "scheduling.run.ai", "kai.scheduler", "expected scheduling.run.ai/v2"),
+    (CLAIM, "count", "cuont", "did you mean count?"),
+    (TRAINING, "labels", "lables", "did you mean labels?"),
+    (TRAINING, "namespace: default", "namespace: defualt", "no namespace defualt; did you mean default?"),
+    (TRAINING, "scheduler/queue", "scheduler/qeue", "it reads the label kai.scheduler/queue"),
+    (TRAINING, "urgent", "urgnet", "did you mean urgent?"),
+    (TRAINING, "template: {spec", "templat: {spec", "JobSet training would create no pod"),
+]
+
+
+@pytest.fixture
+def verdict_and_page(monkeypatch):
+    site = site_of_objects(complete(load_text("cluster.json", TEAMS)).objects)
+
+    def in_this_process(_runner, asked, *_):
+        try:
+            return all_answers(site, asked.text)[-1]
+        except UnusableInputError as error:
+            return WhatIfAnswer(problems=error.problems)
+
+    def ask(text):
+        page = html.unescape(site.get("/what-if", {"manifest": text}).html)
+        return "".join(re.findall(r'(?s)id="verdict".*?<strong>(.*?)</strong>', page)), page
+
+    monkeypatch.setattr(WhatIfRunner, "answer", in_this_process)
+    return ask
+
+
+@pytest.mark.parametrize(("text", "right", "wrong", "words"), TYPOS, ids=[one[2] for one in TYPOS])
+def test_a_typo_is_named_and_never_said_to_change_nothing(verdict_and_page, text, right, wrong, words):
+    verdict, page = verdict_and_page(text.replace(right, wrong))
+
+    assert words in page
+    assert verdict.startswith(("The manifest may have a mistake.", "This answer is incomplete.")) or not verdict
+    assert "No pod would" not in page
+
+
+@pytest.mark.parametrize(
+    ("text", "verdict"),
+    [
+        (SPEECH, "No pod would start or be evicted for it."),
+        (TRAINING, "The pod would start now."),
+        (SPEECH.replace("speech", "audio"), "No pod would start or be evicted for it. It creates Queue audio."),
+        (f"{SPEECH}---{TRAINING}".replace("speech", "speech2"), "The pod would start now. It creates Queue speech2."),
+    ],
+    ids=["queue", "workload", "new queue", "near name in use"],
+)
+def test_a_manifest_without_a_typo_is_not_doubted(verdict_and_page, text, verdict):
+    assert verdict_and_page(text)[0] == verdict
+
+
+@pytest.mark.parametrize(("text", "right", "wrong", "words"), [TYPOS[0], TYPOS[1], TYPOS[8]], ids=range(3))
+def test_dra_simulate_warns_of_a_typo_in_the_change_to_a_dump(tmp_path, text, right, wrong, words):
+    dump = text_of(*map(write, complete(load_text("cluster.json", TEAMS)).objects))
+
+    def warnings(change):
+        (file := tmp_path / "change.yaml").write_text(change)
+        return [line for line in dra("simulate", "-", str(file), text=dump).err.splitlines() if "warning" in line]
+
+    assert (warnings(text), [words in line for line in warnings(text.replace(right, wrong))]) == ([], [True])
 
 
 def test_a_queue_alone_is_compared_with_the_same_cluster_as_one_with_other_objects():

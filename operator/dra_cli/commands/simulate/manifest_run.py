@@ -18,8 +18,9 @@ from dra_cli.emulation.complete import complete
 from dra_cli.emulation.ignored_input import ignored_blocks, mention_ignored
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.manifests.load import RawManifests
-from dra_cli.manifests.names_and_uids import pod_called
+from dra_cli.manifests.names_and_uids import metadata_of, pod_called
 from dra_cli.simulation.cluster import Watcher
+from dra_cli.simulation.preview.likely_mistakes import likely_mistakes
 from dra_cli.simulation.preview.play import Preview, preview
 from dra_cli.simulation.simulate import Nodes, Whose, cluster_of, manifests_of, simulate
 from dra_cli.simulation.trace import Trace
@@ -81,8 +82,17 @@ def print_simulation(loaded: RawManifests, arguments: argparse.Namespace) -> boo
     emit(result, blocks, arguments.output, sys.stdout)
     raise_if_any(manifests.problems)
     mention_ignored(manifests)
+    mistakes = likely_mistakes(manifests, _changing_files(loaded, manifests), simulation.cluster)
+    sys.stderr.writelines(f"warning: {one}\n" for one in mistakes)
     mention_shards(shards_among(manifests.of(Node), SHARD_LABEL), SHARD_LABEL, "simulate `dra dump --shard NAME`")
     return is_stuck
+
+
+def _changing_files(loaded: RawManifests, manifests: LoadedManifests) -> set[str]:
+    """Return the files that change a cluster: they replace objects, or add some to those of a server."""
+    dumps = {one.file for one in loaded.manifests if metadata_of(one.raw).get("uid")}
+    added = {one.file for one in loaded.manifests} - dumps if dumps or loaded.stored else set()
+    return added | {one.file for one in manifests.replaced}
 
 
 def _optional_parts(simulation: Simulation) -> dict[str, object]:

@@ -5,7 +5,15 @@ from collections.abc import Iterator
 import msgspec
 
 from dra_cli.emulation.loaded_manifests import LoadedManifests
-from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION, NO_LIMIT, DeviceQuota, Queue
+from dra_scheduling.model.crds.queues import (
+    DEVICE_QUOTAS_ANNOTATION,
+    NO_LIMIT,
+    DeviceQuota,
+    Queue,
+    QueueResource,
+    is_omitted,
+)
+from dra_scheduling.queues.queue_spec import limit_of
 
 NOT_SET = "not set"
 
@@ -34,6 +42,8 @@ def _terms(queue: Queue) -> dict[str, str]:
 
 
 def _fields(path: str, value: object) -> Iterator[tuple[str, str]]:
+    if isinstance(value, QueueResource | DeviceQuota):
+        value = msgspec.structs.replace(value, limit=limit_of(value))
     match value:
         case msgspec.Struct():
             for one in msgspec.structs.fields(value):
@@ -45,7 +55,7 @@ def _fields(path: str, value: object) -> Iterator[tuple[str, str]]:
             yield path, ", ".join(one if isinstance(one, str) else msgspec.json.encode(one).decode() for one in value)
         case dict() if value:
             yield path, ", ".join(f"{key}={text}" for key, text in sorted(value.items()))
-        case float():
+        case float() if not is_omitted(value):
             yield path, "unlimited" if value == NO_LIMIT else f"{value:,.15g}"
         case int() | str() if value != "":
             yield path, str(value)

@@ -12,10 +12,13 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_cli.emulation.complete import in_order
+from dra_cli.emulation.gang_labels import is_custom_workload
 from dra_cli.emulation.ignored_input import ignored_parts
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.manifests.load import RawManifests
-from dra_cli.simulation.preview.play import preview
+from dra_cli.manifests.names_and_uids import metadata_of
+from dra_cli.simulation.preview.likely_mistakes import likely_mistakes, new_queues
+from dra_cli.simulation.preview.play import Preview, preview
 from dra_cli.simulation.preview.queue_changes import queue_changes
 from dra_cli.simulation.simulate import manifests_of, simulate
 from dra_cli.simulation.whatif.forks import Fork
@@ -36,8 +39,8 @@ from dra_reports.listings.instance_type_tables import claims_table
 from dra_reports.listings.simulation_result import devices_text
 from dra_reports.status.wait_messages import message_maker
 from dra_reports.text.blocks import Table
-from dra_reports.text.problems import UnusableInputError
-from dra_reports.text.subjects import subject_of
+from dra_reports.text.problems import InputProblem, UnusableInputError
+from dra_reports.text.subjects import CONTROLLERS, subject_of
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.cluster import in_scheduling_order
@@ -50,6 +53,7 @@ from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.workloads import CronJob
 from dra_scheduling.provisioning.instance_catalogue import Catalogue
 from dra_scheduling.state.assignments import Assignment, Nominated
 
@@ -66,7 +70,7 @@ def answers(question: WhatIfQuestion, loaded: RawManifests, warm: WarmCluster | 
        answer, unless the question has `schedules_waiting`.
     2. `IN_LINE`: they take their turn among the waiting pods.
     3. `COMPARED`: a run without the manifest shows what it changes for others, and what would happen anyway.
-    4. If the manifest changes Queues, the same once more with the victims that go only after some time.
+    4. If the manifest changes Queues, the same once more with what shows only after some time.
 
     An answer that would add nothing is left out. `warm` is the cluster, built already; each simulation then runs in a
     fork. Raises `UnusableInputError`.
@@ -78,7 +82,8 @@ def answers(question: WhatIfQuestion, loaded: RawManifests, warm: WarmCluster | 
     changes = tuple(queue_changes(manifests))
     # A workload often comes with an unchanged copy of its Queue, which is then not what the user asks about.
     edited_queues = {change.queue for change in changes} if pasted else _queue_names(loaded)
-    blank = WhatIfAnswer(waiting=len(waiting), queues=changes)
+    created, notes = tuple(new_queues(manifests, {PASTED})), () if pasted else tuple(_without_pods(loaded))
+    blank = WhatIfAnswer(waiting=len(waiting), queues=changes, new_queues=created, notes=notes)
 
     def start_with_manifest(skipped: Sequence[Pod] = ()) -> _Started[_Result]:
         return _start(lambda: _Run(manifests, pasted, skipped, edited_queues, warm).result(), warm)
@@ -110,7 +115,7 @@ def answers(question: WhatIfQuestion, loaded: RawManifests, warm: WarmCluster | 
         yield _answer(replace(blank, depth=WhatIfDepth.IN_LINE), after)
     compared = _answer(blank, after, start_without_manifest().result())
     yield compared
-    yield from _with_later_victims(compared, manifests, unchanged(), warm) if edited_queues else ()
+    yield from _after_some_time(compared, after, manifests, unchanged(), warm) if edited_queues else ()
 
 
 def _manifests(question: WhatIfQuestion, loaded: RawManifests) -> LoadedManifests:
@@ -120,6 +125,14 @@ def _manifests(question: WhatIfQuestion, loaded: RawManifests) -> LoadedManifest
 
 def _queue_names(loaded: RawManifests) -> set[str]:
     return {value.name for manifest in loaded.manifests if isinstance(value := value_of(manifest.raw), Queue)}
+
+
+def _without_pods(loaded: RawManifests) -> Iterator[str]:
+    """Yield a note on each workload of a manifest that has no pods. No schema here shows a typo in a custom kind."""
+    for raw in (manifest.raw for manifest in loaded.manifests):
+        if is_custom_workload(raw) or isinstance(value_of(raw), (*CONTROLLERS, CronJob)):
+            name = metadata_of(raw).get("name") or "without a name"
+            yield f"{raw['kind']} {name} would create no pod now, as far as the simulation can tell."
 
 
 def _with_former_queues(manifests: LoadedManifests) -> LoadedManifests:
@@ -133,26 +146,59 @@ def _with_former_queues(manifests: LoadedManifests) -> LoadedManifests:
     return replace(manifests, objects=in_order((*kept, *former)), replaced=())
 
 
-def _with_later_victims(
-    answer: WhatIfAnswer, manifests: LoadedManifests, unchanged: LoadedManifests, warm: WarmCluster | None
+class _Ending(NamedTuple):
+    """The outcome of a preview, as plain values that a fork can send to its parent."""
+
+    seconds: float
+    victims: Mapping[str, WhatIfVictim]
+    """By the UID of their pod."""
+    nominees: Mapping[ObjectKey, tuple[PodProspect, str]]
+    """The prospect and the message of each pod that was waiting for a new node, once that has had time to come up."""
+
+
+def _after_some_time(
+    answer: WhatIfAnswer,
+    at_first: _Result,
+    manifests: LoadedManifests,
+    unchanged: LoadedManifests,
+    warm: WarmCluster | None,
 ) -> Iterator[WhatIfAnswer]:
-    """Yield the answer with the victims of a preview, unless they are the same.
+    """Yield the answer with what a preview finds, unless that is the same.
 
-    The other simulations decide one moment. A preview lets time pass, as `dra simulate` does for a changed Queue, and
-    so also finds the pods that are protected for a while. Those that go in that time without the manifest are left out.
+    The other simulations decide one moment. A preview lets time pass, as `dra simulate` does for a changed Queue. So it
+    also finds the victims that are protected for a while, and the pods that wait for new nodes `at_first`, but whose
+    queue will not let them start there. What happens in that time without the manifest too is left out.
     """
+    waiting = {key for key, (prospect, _) in at_first.others.items() if prospect is PodProspect.NEW_NODE}
+    nominees = frozenset(waiting - {other.pod for other in answer.others})
+    after = _start(lambda: _ending(preview(manifests, warm=warm), nominees), warm).result()
+    before = after
+    if after.victims or nominees:
+        before = _start(lambda: _ending(preview(unchanged, seconds=after.seconds, warm=warm), nominees), warm).result()
+    victims = tuple(victim for uid, victim in after.victims.items() if uid not in before.victims)
+    later = replace(answer, victims=victims, others=(*answer.others, *_changed(before.nominees, after.nominees)))
+    if later != answer:
+        yield later
 
-    def duration_and_victims() -> tuple[float, list[tuple[str, WhatIfVictim]]]:
-        previewed = preview(manifests, warm=warm)
-        by_pod = sorted(previewed.evictions, key=lambda row: row.eviction.pod.key)
-        return previewed.seconds, [(row.eviction.pod.metadata.uid, _victim(row.eviction, row.queue)) for row in by_pod]
 
-    seconds, victims = _start(duration_and_victims, warm).result()
-    evicted_anyway = (
-        _start(lambda: preview(unchanged, seconds=seconds, warm=warm).times, warm).result() if victims else {}
+def _ending(previewed: Preview, nominees: Collection[ObjectKey]) -> _Ending:
+    simulation, by_pod = previewed.simulation, sorted(previewed.evictions, key=lambda row: row.eviction.pod.key)
+    message_of = message_maker(simulation.cluster)
+    left = (one for one in simulation.pending if one.pod.key in nominees)
+    waiting = {one.pod.key: (PodProspect.WAITS, message_of(one)) for one in left}
+    return _Ending(
+        seconds=previewed.seconds,
+        victims={row.eviction.pod.metadata.uid: _victim(row.eviction, row.queue) for row in by_pod},
+        nominees=dict.fromkeys(sorted(nominees), (PodProspect.NEW_NODE, "once its node is there")) | waiting,
     )
-    if (caused := tuple(victim for uid, victim in victims if uid not in evicted_anyway)) != answer.victims:
-        yield replace(answer, victims=caused)
+
+
+def _changed(
+    before: Mapping[ObjectKey, tuple[PodProspect, str]], after: Mapping[ObjectKey, tuple[PodProspect, str]]
+) -> Iterator[OtherPod]:
+    for key, (earlier, _) in before.items():
+        if (later := after.get(key)) and later[0] is not earlier:
+            yield OtherPod(pod=key, before=earlier, after=later[0], message=later[1])
 
 
 def _victim(eviction: PodEviction, queue: str) -> WhatIfVictim:
@@ -195,6 +241,7 @@ class _Result(NamedTuple):
     node_claims: Table
     nominees: Sequence[Collection[ObjectKey]]
     """For each row of `node_claims`, the pods that wait for that NodeClaim."""
+    mistakes: tuple[InputProblem, ...]
     notes: tuple[str, ...]
 
 
@@ -214,11 +261,7 @@ def _answer(blank: WhatIfAnswer, after: _Result, before: _Result | None = None) 
 
     If `before` is not known, only the victims and NodeClaims of the pasted pods themselves count as caused.
     """
-    others = tuple(
-        OtherPod(pod=key, before=earlier, after=later[0], message=later[1])
-        for key, (earlier, _) in (before.others if before else {}).items()
-        if (later := after.others.get(key)) and later[0] is not earlier
-    )
+    others = tuple(_changed(before.others, after.others)) if before else ()
     affected, pasted_names = after.pasted | {other.pod for other in others}, set(map(str, after.pasted))
     evicted_anyway = {victim.pod for victim in (before or after).victims}
     victims = (
@@ -233,7 +276,8 @@ def _answer(blank: WhatIfAnswer, after: _Result, before: _Result | None = None) 
         node_claims=replace(after.node_claims, rows=tuple(row for row, pods in rows if not affected.isdisjoint(pods))),
         others=others,
         tried=len(after.others),
-        notes=after.notes,
+        mistakes=after.mistakes,
+        notes=(*blank.notes, *after.notes),
     )
 
 
@@ -281,7 +325,8 @@ class _Run:
             spared=searches[-1].spared if searches else {},
             node_claims=claims_table(simulation.node_claims, Catalogue(cluster)),
             nominees=[[nominee.key for nominee in nominees_of(node_claim)] for node_claim in simulation.node_claims],
-            notes=tuple(_notes(self._manifests, self._pasted, cluster)),
+            mistakes=likely_mistakes(self._manifests, {PASTED}, cluster),
+            notes=tuple(_notes(self._manifests, cluster)),
         )
         waits = wait_summaries(simulation, self._pasted, self._manifests.settings.eviction)
         return result._replace(pods=tuple(replace(row, wait=waits.get(row.pod)) for row in result.pods))
@@ -345,13 +390,13 @@ def _why_unseen(pod: Pod, cluster: Cluster) -> str:
     return "It is not pending: it has finished, is being deleted, or has no turn yet."
 
 
-def _notes(manifests: LoadedManifests, pasted: Sequence[Pod], cluster: Cluster) -> Iterator[str]:
+def _notes(manifests: LoadedManifests, cluster: Cluster) -> Iterator[str]:
     """Yield a note on each part of the manifest that the simulation ignores or the API server would refuse."""
     subjects = [subject for subject, file in manifests.files.items() if file == PASTED]
     pasted_part = replace(
         manifests,
-        objects=tuple(pasted),
-        unknown=tuple(field for field in manifests.unknown if manifests.files.get(field.subject) == PASTED),
+        objects=(),
+        unknown=(),
         left_out=tuple(problem for problem in manifests.left_out if problem.file == PASTED),
     )
     yield from map(
@@ -360,8 +405,5 @@ def _notes(manifests: LoadedManifests, pasted: Sequence[Pod], cluster: Cluster) 
     yield from map(str, ignored_parts(pasted_part, cluster))
     if manifests.ignored:
         yield f"Ignored, since the scheduler does not read them: {in_short(list(manifests.ignored), MOST_NAMED)}"
-    namespaces = {subject.key.name for subject in manifests.files if subject.kind == "Namespace"}
-    if namespaces and (missing := sorted({subject.key.namespace for subject in subjects} - namespaces - {""})):
-        yield f"The cluster has no namespace {in_short(missing, MOST_NAMED)}."
     if any(subject.kind == KIND_NAMES[DeviceTaintRule] for subject in subjects):
         yield "Evictions for a NoExecute taint are not played here; dra simulate --evict shows them."

@@ -6,19 +6,20 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from dra_cli.emulation.complete import complete
+from dra_cli.emulation.loaded_manifests import strictly
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.load import Manifest, RawManifests, load_text
 from dra_cli.manifests.names_and_uids import Names, metadata_of
 from dra_cli.simulation.whatif.question_and_answer import PASTED, WhatIfQuestion
 from dra_cli.sources.scheduler_flags import given_settings
-from dra_reports.text.problems import InputProblem, UnusableInputError
+from dra_reports.text.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_reports.text.subjects import CONTROLLERS, ManifestSubject, subject_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.kinds import KIND_NAMES
+from dra_scheduling.model.kinds import KIND_NAMES, KIND_OF
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.wire import KubernetesObject, UnknownKindError, read
 
@@ -33,8 +34,8 @@ def pasted_objects(question: WhatIfQuestion) -> RawManifests:
     loaded, settings = load_text(PASTED, text), simulated_settings(**given_settings(question.arguments))
     loaded = replace(loaded, manifests=tuple(map(_without_queue_uid, loaded.manifests)))
     alone = complete(loaded, question.namespace, settings=settings, most_pods=MOST_PASTED_PODS)
-    if alone.problems:
-        raise UnusableInputError(*alone.problems)
+    # `kubectl apply` refuses unknown fields too. Required ones that scheduling does not read may be left out.
+    raise_if_any(strictly(replace(alone, left_out=())).problems)
     if not loaded.manifests:
         raise UnusableInputError(InputProblem(PASTED, "input", "-", "expected at least one object, as YAML or JSON"))
     return loaded
@@ -54,8 +55,7 @@ def added_to_cluster(loaded: RawManifests, namespace: str, stored: Sequence[Kube
         elif not cluster.has_equal(raw):
             new.append(manifest)
             problems += cluster.clashes(raw)
-    if problems:
-        raise UnusableInputError(*problems)
+    raise_if_any(problems)
     return replace(loaded, manifests=tuple(new), stored=stored)
 
 
@@ -101,7 +101,11 @@ class _Existing:
             return
         key = ObjectKey(str(metadata.get("namespace", "")), str(metadata.get("name", "")))
         subject = ManifestSubject(str(raw["kind"]), key) if value is None else subject_of(value)
-        if subject in self._objects or subject in self._owners:
+        if value is None and subject in self._objects:
+            version = KIND_OF[type(self._objects[subject])].api_versions[0]
+            message = f"expected {version} like the cluster's {subject.kind} of this name, or a new name"
+            yield InputProblem(PASTED, str(subject), "$.apiVersion", message)
+        elif subject in self._objects or subject in self._owners:
             message = f"expected a new name: the cluster has a {subject.kind} of this name already"
             yield InputProblem(PASTED, str(subject), "$.metadata.name", message)
         elif str(metadata.get("uid")) in self._uids:

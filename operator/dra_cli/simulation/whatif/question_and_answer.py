@@ -101,6 +101,9 @@ class WhatIfAnswer(msgspec.Struct, frozen=True, kw_only=True):
     """How many pods were pending before the manifest."""
     tried: int = 0
     """How many of those the simulation tried to place."""
+    mistakes: tuple[InputProblem, ...] = ()
+    """What is probably mistyped, although a cluster would take it."""
+    new_queues: tuple[str, ...] = ()
     queues: tuple[QueueChange, ...] = ()
     pods: tuple[PastedPods, ...] = ()
     victims: tuple[WhatIfVictim, ...] = ()
