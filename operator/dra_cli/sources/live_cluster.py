@@ -23,7 +23,7 @@ from dra_scheduling.basics.server_versions import ServerVersion, version_in
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.queue_views import QueueView
-from dra_scheduling.model.events import KubernetesEvent
+from dra_scheduling.model.events import FAILED_CREATE, KubernetesEvent
 from dra_scheduling.model.eviction_events import EVENT_SELECTOR
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF, REGISTRY, ApiKind
@@ -69,6 +69,8 @@ class ListedCollection:
     versions: dict[ObjectKey, str] = field(default_factory=dict)
     is_single: bool = False
     """Whether the path is that of one object."""
+    selected: Mapping[str, str] = field(default_factory=dict)
+    """The parameters that narrow it."""
 
     @property
     def pause(self) -> float:
@@ -106,6 +108,8 @@ class LiveCluster:
         self._client = HTTPClient(KubeConfig.from_url(self.server), http_adapter=self._route)
         # Or ~/.netrc and other rules for proxies would have a say.
         self._client.session.trust_env = False
+        self.reads_refusals = False
+        """Whether the Events about pods that controllers could not create are read besides the roles' kinds."""
         self.skipped: list[InputProblem] = []
         self.unseen: dict[ApiKind, InputProblem] = {}
         self.narrowed: dict[ApiKind, InputProblem] = {}
@@ -201,14 +205,9 @@ class LiveCluster:
         self, only: tuple[type[KubernetesObject], ...], namespace: str | None, *, partial: bool
     ) -> Iterator[tuple[ListedCollection, list[Change]]]:
         for kind in REGISTRY:
-            # Views and Events come after all kinds that they stand in for.
-            stands_in = kind.model is QueueView or (
-                kind.model is KubernetesEvent and KIND_OF[BindRequest] in self.unseen
-            )
-            if not (kind.model in only if only else kind.roles or (stands_in and self.is_partial)):
-                continue
             try:
-                yield from self._widest(kind, namespace if kind.is_namespaced else None, partial=partial)
+                for selected in self._selections(kind, only):
+                    yield from self._widest(kind, namespace if kind.is_namespaced else None, selected, partial=partial)
             except ListRefusedError as error:
                 if error.status != FORBIDDEN or not (partial or may_be_missing(kind)):
                     raise
@@ -216,18 +215,29 @@ class LiveCluster:
                 if not partial:
                     self.skipped.extend(error.problems)
 
+    def _selections(self, kind: ApiKind, only: tuple[type[KubernetesObject], ...]) -> list[Mapping[str, str]]:
+        """Return the parameters of each list of a kind. Views and Events come after all that they stand in for."""
+        is_asked, stands_in = kind.model in only, not only and self.is_partial
+        if kind.model is not KubernetesEvent:
+            return [{}] if is_asked or (kind.roles and not only) or (stands_in and kind.model is QueueView) else []
+        wanted = {
+            EVENT_SELECTOR: is_asked or (stands_in and KIND_OF[BindRequest] in self.unseen),
+            f"reason={FAILED_CREATE}": is_asked or self.reads_refusals,
+        }
+        return [{"fieldSelector": fields} for fields, is_wanted in wanted.items() if is_wanted]
+
     def _widest(
-        self, kind: ApiKind, namespace: str | None, *, partial: bool
+        self, kind: ApiKind, namespace: str | None, selected: Mapping[str, str], *, partial: bool
     ) -> list[tuple[ListedCollection, list[Change]]]:
         try:
-            return self._served(kind, namespace)
+            return self._served(kind, namespace, selected)
         except ListRefusedError as error:
             has_own = kind.is_namespaced or kind.model is Namespace
             if not (error.status == FORBIDDEN and partial and has_own and not namespace):
                 raise
             refusal = error.problems[0]
         if kind.is_namespaced:
-            found = self._served(kind, self.namespace)
+            found = self._served(kind, self.namespace, selected)
         else:
             # The role `view` may get its namespace, whose label names the queue.
             own = ListedCollection(kind, f"/api/v1/namespaces/{quote(self.namespace, safe='')}", is_single=True)
@@ -235,11 +245,14 @@ class LiveCluster:
         self.narrowed[kind] = refusal
         return found
 
-    def _served(self, kind: ApiKind, namespace: str | None) -> list[tuple[ListedCollection, list[Change]]]:
+    def _served(
+        self, kind: ApiKind, namespace: str | None, selected: Mapping[str, str]
+    ) -> list[tuple[ListedCollection, list[Change]]]:
         """Return the list of the first version that is served; nothing for a kind that the cluster does without."""
         scope = f"/namespaces/{quote(namespace, safe='')}" if namespace else ""
         for version in kind.api_versions:
-            listed = ListedCollection(kind, f"/{'apis' if kind.group else 'api'}/{version}{scope}/{kind.plural}")
+            path = f"/{'apis' if kind.group else 'api'}/{version}{scope}/{kind.plural}"
+            listed = ListedCollection(kind, path, selected=selected)
             try:
                 return [(listed, self._list(listed))]
             except ListRefusedError as error:
@@ -253,7 +266,7 @@ class LiveCluster:
         versions: dict[ObjectKey, str] = {}
         more: dict[str, str] = {}
         while True:
-            status, page = self.request("GET", listed.path, limit=PAGE, **_selected(listed.kind), **more)
+            status, page = self.request("GET", listed.path, limit=PAGE, **listed.selected, **more)
             if listed.is_single and status in {HTTPStatus.OK, NOT_FOUND}:
                 status, page = HTTPStatus.OK, {"items": [page] if status == HTTPStatus.OK else []}
             if status != HTTPStatus.OK or not isinstance(page, dict):
@@ -304,7 +317,7 @@ class LiveCluster:
     def _watch(self, listed: ListedCollection) -> Iterator[Change]:
         """Yield changes until the server ends the watch; a version that is too old is forgotten."""
         query = {"resourceVersion": listed.version, "timeoutSeconds": WATCH_SECONDS, "allowWatchBookmarks": "true"}
-        query |= _selected(listed.kind)
+        query |= listed.selected
         try:
             with self._send("GET", listed.path, params={"watch": "true", **query}, stream=True) as response:
                 if response.status_code != HTTPStatus.OK:
@@ -325,10 +338,6 @@ class LiveCluster:
                         yield listed.kind.model, key, self._read(listed.kind, raw)
         except (OSError, ValueError, KeyError) as error:
             raise self._unanswered(error) from None
-
-
-def _selected(kind: ApiKind) -> dict[str, str]:
-    return {"fieldSelector": EVENT_SELECTOR} if kind.model is KubernetesEvent else {}
 
 
 def _end_watch(listed: ListedCollection, status: int, body: object) -> None:

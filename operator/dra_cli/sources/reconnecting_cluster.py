@@ -68,12 +68,14 @@ class ReconnectingCluster(LiveCluster):
             else:
                 self.note(None, UnusableInputError(REFUSED_LOGIN) if status == HTTPStatus.UNAUTHORIZED else None)
 
-    def _served(self, kind: ApiKind, namespace: str | None) -> list[tuple[ListedCollection, list[Change]]]:
-        if found := super()._served(kind, namespace):
+    def _served(
+        self, kind: ApiKind, namespace: str | None, selected: Mapping[str, str]
+    ) -> list[tuple[ListedCollection, list[Change]]]:
+        if found := super()._served(kind, namespace, selected):
             self.absent.pop(kind, None)
             return found
         self.absent[kind] = namespace
-        return [(ListedCollection(kind, ""), [])]
+        return [(ListedCollection(kind, "", selected=selected), [])]
 
     def _read(self, kind: ApiKind, raw: Mapping[str, Any]) -> KubernetesObject | None:
         value, key = super()._read(kind, raw), identity_of(raw)[0]
@@ -123,7 +125,7 @@ class ReconnectingCluster(LiveCluster):
         if self.closed.wait(PROBE_SECONDS) or self._is_down or not self._is_defined(kind):
             return listed
         try:
-            ((listed, changes),) = self._widest(kind, self.absent[kind], partial=True)
+            ((listed, changes),) = self._widest(kind, self.absent[kind], listed.selected, partial=True)
         except UnusableInputError:
             return listed
         for change in changes:

@@ -24,6 +24,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.device_usage import DailyUsage, DeviceUsage
 from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
@@ -142,6 +143,7 @@ def snapshots(
     live = LiveCluster(arguments.context, arguments.kubeconfig, arguments.namespace)
     snapshot = CommandSnapshot(_with_opt_in(arguments, live), "cluster", live.namespace)
     snapshot.live, snapshot.is_live = live, True
+    live.reads_refusals = KubernetesEvent in optional
     snapshot.set_server_version(live.server_version())
     read = () if scope is ReadScope.PERMITTED else (*kinds, *optional)
     read = (*read, DeviceUsage) if read else ()

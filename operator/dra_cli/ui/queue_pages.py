@@ -16,11 +16,13 @@ from dra_reports.listings import queue_states
 from dra_reports.listings.device_report import device_report
 from dra_reports.listings.device_usage import DeviceHours, parts_of_gpu, recorded_usage, summed_hours
 from dra_reports.listings.job_list.eviction_risks import eviction_risk
+from dra_reports.listings.job_list.job_notes import JobNote, job_notes
 from dra_reports.listings.job_list.workload_rows import (
     WorkloadRow,
     counting,
     devices_of,
     listed_jobs,
+    listed_waiting,
     queue_test,
     workload_rows,
 )
@@ -52,6 +54,8 @@ LINE_ROWS, SHORT_ROWS = 50, 20
 DEEPEST_INDENT = 6
 MOST_COUNTED = 5_000
 """Where the Queues are hidden, each page charges all pods anew. With more pods, its rows show no devices."""
+MOST_NOTED = 200
+"""The notes of a row are those of so many of its pods."""
 MOST_JUDGED = 20
 """So many pods of a row are asked whether they borrow. The page of the job asks all."""
 
@@ -87,6 +91,7 @@ class JobLine(NamedTuple):
     troubles: Sequence[JobTrouble] = ()
     parts: int = 1
     borrows: bool = False
+    notes: Sequence[JobNote] = ()
 
 
 def _amount_of(field: str) -> Callable[[TreeRow], float | None]:
@@ -163,6 +168,8 @@ def jobs_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
         "counts": counts,
         "causes": cause_totals(jobs),
         "has_jobs": bool(summaries.by_key),
+        # That of a workload without pods is in its template, which is not read.
+        "with_priority": summaries.by_key,
         "has_queues": has_queues(snapshot),
         "models": _models(snapshot),
     }
@@ -176,12 +183,12 @@ def job_text(job: JobSummary) -> str:
 
 def waiting_reasons(snapshot: CommandSnapshot, request: PageRequest) -> list[CauseTotal]:
     """Return the waiting jobs that pass the filters, by cause."""
-    return cause_totals(_filtered(snapshot, request, job_summaries(snapshot).waiting.values()))
+    return cause_totals(_filtered(snapshot, request, listed_waiting(snapshot)))
 
 
 def waiting_rows(snapshot: CommandSnapshot, request: PageRequest) -> int:
     """Return how many rows of the list of jobs wait and pass the filters."""
-    return len({one.row for one in _filtered(snapshot, request, job_summaries(snapshot).waiting.values())})
+    return len({one.row for one in _filtered(snapshot, request, listed_waiting(snapshot))})
 
 
 def degraded_jobs(snapshot: CommandSnapshot, request: PageRequest) -> list[JobSummary]:
@@ -368,4 +375,6 @@ def _job_line(snapshot: CommandSnapshot, row: WorkloadRow, amounts: Mapping[str,
     running = (pod for one in row.parts if one.placed for pod in job_summaries(snapshot).pods_of(one.key))
     risk = eviction_risk(snapshot, list(islice(running, MOST_JUDGED)))
     borrows = bool(risk and risk.borrows)
-    return JobLine(row.whole, age, devices, troubles=row.troubles, parts=len(row.parts), borrows=borrows)
+    pods = (pod for one in row.parts for pod in job_summaries(snapshot).pods_of(one.key))
+    notes = job_notes(snapshot, list(islice(pods, MOST_NOTED)))
+    return JobLine(row.whole, age, devices, troubles=row.troubles, parts=len(row.parts), borrows=borrows, notes=notes)

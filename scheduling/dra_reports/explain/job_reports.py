@@ -17,6 +17,8 @@ from dra_reports.explain.wait_summary import WaitSummary, summary_in
 from dra_reports.listings.eviction_history import Eviction, evictions_of, recent_evictions
 from dra_reports.listings.fault_rows import FaultRecord, fault_records
 from dra_reports.listings.gang_states import GangState, job_state
+from dra_reports.listings.job_list.job_notes import JobNote, job_notes, job_warnings
+from dra_reports.listings.job_list.missing_pods import MissingPods, why_missing
 from dra_reports.listings.queue_positions import bounded_positions
 from dra_reports.snapshots.known_uids import with_known_names
 from dra_reports.snapshots.snapshot import Snapshot
@@ -75,6 +77,9 @@ class JobReport(msgspec.Struct, frozen=True, kw_only=True):
     explanation: Explanation | None = None
     is_searched: bool = False
     ignored: tuple[str, ...] = ()
+    missing: MissingPods | None = None
+    """Why its controller creates no pods."""
+    notes: tuple[JobNote, ...] = ()
 
 
 def job_report(snapshot: Snapshot, key: JobKey) -> JobReport | None:
@@ -83,7 +88,7 @@ def job_report(snapshot: Snapshot, key: JobKey) -> JobReport | None:
         return pod_report(snapshot, ObjectKey(key.namespace, key.name))
     jobs = snapshot.cluster.jobs
     report = _report(snapshot, key, jobs.get(key), jobs.members(Job(key=key)))
-    return report if report.job or report.pods or report.evicted or key in jobs.groups else None
+    return report if report.job or report.pods or report.evicted or report.missing or key in jobs.groups else None
 
 
 def pod_report(snapshot: Snapshot, key: ObjectKey) -> JobReport | None:
@@ -110,7 +115,7 @@ def _report(snapshot: Snapshot, key: JobKey, job: Job | None, pods: Sequence[Pod
     cluster, every, names = snapshot.cluster, recent_evictions(snapshot), {pod.key for pod in pods}
     record = cluster.eviction_records.get(record_key(cluster, pods[0]) if pods else group_record_key(key))
     claims = {one.name: one for pod in pods if not pod.spec.node_name for one in cluster.inventory.nominated_to(pod)}
-    name = cluster.jobs.name_of(key)
+    name, pending = cluster.jobs.name_of(key), list(filter(cluster.is_pending, pods))
     report = JobReport(
         key=key,
         job=job,
@@ -122,8 +127,10 @@ def _report(snapshot: Snapshot, key: JobKey, job: Job | None, pods: Sequence[Pod
         evicted=tuple(evictions_of(every, key, pods, f"{name.kind}/{name.name}")),
         evicted_for=tuple(one for one in every if one.preemptor in names),
         record=None if record is None else record.spec,
+        missing=why_missing(snapshot, name, pods),
+        # Of a job that waits, the ignored times are part of the answer why.
+        notes=tuple((job_warnings if pending else job_notes)(snapshot, pods)),
     )
-    pending = list(filter(cluster.is_pending, pods))
     return _with_wait(snapshot, report, pending) if pending else report
 
 
@@ -159,5 +166,5 @@ def _with_wait(snapshot: Snapshot, report: JobReport, pending: Sequence[Pod]) ->
         promise=promise_text(cluster, pod),
         explanation=explanation,
         is_searched=is_searched,
-        ignored=ignored_times(snapshot, cluster, pod, line) if is_small else (),
+        ignored=ignored_times(snapshot, cluster, pod),
     )

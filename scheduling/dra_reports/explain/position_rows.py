@@ -6,6 +6,7 @@ from math import inf
 from msgspec.structs import replace
 
 from dra_reports.explain.workload_pods import WorkloadIndex
+from dra_reports.listings.job_list.job_notes import unreadable_times
 from dra_reports.listings.queue_positions import positions_in, start_text
 from dra_reports.snapshots.snapshot import Snapshot
 from dra_reports.snapshots.written_state import published, published_queue, written_position
@@ -16,7 +17,6 @@ from dra_scheduling.basics.refusals import did_you_mean, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
-from dra_scheduling.jobs.run_time_annotations import CHECKPOINT_ANNOTATION, time_problems
 from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.crds.podgroups import PriorityClass, QueuePosition
@@ -25,7 +25,6 @@ from dra_scheduling.queues.amounts import GPU, figure
 from dra_scheduling.queues.users import User
 from kube_cel.quantity import NANO_PER_UNIT
 
-SHOWN_OF_OTHERS = 5
 _TOO_FAR = "no expected start: more jobs may start before it than the forecast covers"
 _NO_ROOM = "no expected start: the pods with known run times would not free enough"
 
@@ -100,27 +99,10 @@ def published_position_row(snapshot: Snapshot, pod: Pod) -> PositionRow | None:
     return _row(place, place.expected_start, text, queue.name, queue.waiting)
 
 
-def ignored_times(snapshot: Snapshot, cluster: Cluster, pod: Pod, row: PositionRow | None = None) -> tuple[str, ...]:
-    """Return each unreadable run time or checkpoint, and missing PriorityClass: of the pod, its group and its owners.
-
-    If the `row` has no expected start, a few run times of running pods follow, since they may be the cause.
-    """
-    index = WorkloadIndex(snapshot, cluster)
-
-    def problems(pods: Iterable[Pod], without: str = "") -> dict[str, None]:
-        return dict.fromkeys(
-            f"{subject}: annotation {key}: {problem}"
-            for one in pods
-            for subject, meta in index.metadata_around(one).items()
-            for key, problem in time_problems(meta.annotations)
-            if key != without
-        )
-
-    own = problems([pod]) | dict.fromkeys(_missing_classes(snapshot, cluster, index.metadata_around(pod).values()))
-    if row is None or row.expected_start:
-        return tuple(own)
-    running = (one for one in snapshot.of(Pod) if one.spec.node_name and not one.is_finished)
-    return (*own, *[one for one in problems(running, CHECKPOINT_ANNOTATION) if one not in own][:SHOWN_OF_OTHERS])
+def ignored_times(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[str, ...]:
+    """Return the unreadable times and missing PriorityClasses of the pod, its group and its owners."""
+    around = WorkloadIndex(snapshot, cluster).metadata_around(pod).values()
+    return (*(one.message for one in unreadable_times(snapshot, [pod])), *_missing_classes(snapshot, cluster, around))
 
 
 def _missing_classes(snapshot: Snapshot, cluster: Cluster, around: Iterable[ObjectMeta]) -> list[str]:

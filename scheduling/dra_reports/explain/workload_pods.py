@@ -1,6 +1,7 @@
 """The pods that somebody means by a workload, a group or labels, and the keys around a pod that are ignored."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from functools import cached_property
 from typing import Any, NamedTuple
 
 from dra_reports.snapshots.snapshot import Snapshot
@@ -21,6 +22,7 @@ from dra_scheduling.model.workloads import CronJob
 from dra_scheduling.wire import key_of
 
 SHOWN = 5
+_MODELS = {name: kind for kind, name in KIND_NAMES.items()}
 _READ_KINDS = (*(KIND_NAMES[one] for one in (*CONTROLLERS, CronJob)), "PodGroup")
 
 
@@ -31,20 +33,22 @@ class WorkloadIndex:
     """
 
     def __init__(self, snapshot: Snapshot, cluster: Cluster) -> None:
-        self._source = snapshot.source
-        self._cluster = cluster
-        self._has_all_kinds = bool(snapshot.named_workloads)
-        workloads = {ManifestSubject(one.kind, one.key): one.metadata for one in snapshot.named_workloads}
-        self._metadata = workloads | {subject_of(value): value.metadata for value in snapshot.objects}
-        self._pods: dict[ManifestSubject, list[Pod]] = {subject: [] for subject in workloads}
-        for value in snapshot.objects:
-            if isinstance(value, (*CONTROLLERS, CronJob)):
-                self._pods[subject_of(value)] = []
-        for job, group in cluster.jobs.groups.items():
-            self._pods[ManifestSubject(job.kind, key_of(group))] = []
+        self._snapshot, self._cluster = snapshot, cluster
+        self._of_files = {ManifestSubject(one.kind, one.key): one.metadata for one in snapshot.named_workloads}
+
+    @cached_property
+    def _pods(self) -> dict[ManifestSubject, list[Pod]]:
+        """The pods below each workload and group, as they are at the first question that needs them."""
+        snapshot, groups = self._snapshot, self._cluster.jobs.groups
+        read = [subject_of(one) for kind in (*CONTROLLERS, CronJob) for one in snapshot.of(kind)]
+        of_groups = (ManifestSubject(job.kind, key_of(group)) for job, group in groups.items())
+        found: dict[ManifestSubject, list[Pod]] = {
+            one: [] for one in (*self._of_files, *self._with_owners(read), *of_groups)
+        }
         for pod in snapshot.of(Pod):
             for owner in self.above(pod):
-                self._pods.setdefault(owner, []).append(pod)
+                found.setdefault(owner, []).append(pod)
+        return found
 
     def above(self, pod: Pod) -> set[ManifestSubject]:
         """Return the pod's group, its owners, and the owners of those."""
@@ -59,11 +63,11 @@ class WorkloadIndex:
     def metadata_around(self, pod: Pod) -> dict[ManifestSubject, ObjectMeta]:
         """Return the metadata of the pod, and of what is known of all that is `above` it."""
         around = (subject_of(pod), *sorted(self.above(pod)))
-        return {one: self._metadata[one] for one in around if one in self._metadata}
+        return {one: found for one in around if (found := self._metadata(one))}
 
     def created(self, subject: ManifestSubject) -> str:
         """Return when a workload, group or pod was created (RFC 3339); empty if that is not known."""
-        return found.creation_timestamp if (found := self._metadata.get(subject)) else ""
+        return found.creation_timestamp if (found := self._metadata(subject)) else ""
 
     def named(self, word: str, name: str, namespace: str | None) -> tuple[ManifestSubject, list[Pod]]:
         """Return the workload of this type and name, with its pods. Raises `UnusableInputError`."""
@@ -74,16 +78,21 @@ class WorkloadIndex:
         kind, key = of_type[0].kind if of_type else word, ObjectKey(namespace or "", name)
         if not found:
             similar = in_short(list(map(str, self._near(key, of_type) or of_type)), SHOWN)
-            is_read = self._has_all_kinds or any(means(word, one) for one in _READ_KINDS)
+            is_read = bool(self._of_files) or any(means(word, one) for one in _READ_KINDS)
             raise missing(kind, key, similar) if is_read else without_pods(kind, key, similar)
         message = f"expected one workload that is there, such as {in_short(list(map(str, found)), SHOWN)}"
-        raise UnusableInputError(InputProblem(self._source, f"{kind} {key}", "-", message))
+        raise UnusableInputError(InputProblem(self._snapshot.source, f"{kind} {key}", "-", message))
 
     def labels_around(self, subject: ManifestSubject) -> list[Mapping[str, str]]:
         """Return the labels of a group, of its pods, and of all that owns either."""
         pods = self._pods.get(subject, ())
         related = self._with_owners([subject, *map(subject_of, pods)])
-        return [self._metadata[one].labels for one in related if one in self._metadata]
+        return [found.labels for found in map(self._metadata, related) if found]
+
+    def _metadata(self, subject: ManifestSubject) -> ObjectMeta | None:
+        kind = _MODELS.get(subject.kind)
+        value = self._snapshot.by_key(kind).get(subject.key) if kind else None
+        return self._of_files.get(subject) if value is None else value.metadata
 
     def _near(self, key: ObjectKey, of_type: Sequence[ManifestSubject]) -> list[ManifestSubject]:
         """Return what has this name, whatever its type; else what has a similar one, of that type if there is any."""
@@ -101,7 +110,7 @@ class WorkloadIndex:
         return found
 
     def _owners(self, subject: ManifestSubject) -> Iterator[ManifestSubject]:
-        metadata = self._metadata.get(subject)
+        metadata = self._metadata(subject)
         for owner in filter(None, (*metadata.owner_references, parent_of(metadata))) if metadata is not None else ():
             yield ManifestSubject(owner.kind, ObjectKey(subject.key.namespace, owner.name))
 

@@ -1,7 +1,8 @@
-"""Events (v1): ours about evicted pods and binds, and those of Cluster Autoscaler."""
+"""Events (v1): ours about evicted pods and binds, controllers' about refused pods, and those of Cluster Autoscaler."""
 
 from dra_scheduling.model.base import NamespacedObject, Value
 
+FAILED_CREATE = "FailedCreate"
 BIND_FAILED = "BindFailed"
 AWAITS_DEVICES, AWAITS_VOLUMES = "BindingConditionsPending", "VolumeBindingPending"
 AWAITS_SCHEDULER = "YieldingToScheduler"

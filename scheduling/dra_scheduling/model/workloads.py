@@ -2,14 +2,41 @@
 
 Of what can be scaled, also the replicas. Of a Job, also what says whether it has finished, and whether it
 survives the loss of a pod. Of a DaemonSet, the pod that takes room and devices of nodes to come.
+Of the other templates only the scheduler and the queue, by which a workload without pods is listed.
 """
 
+from msgspec import field
 from msgspec.structs import replace
 
 from dra_scheduling.model.base import NamespacedObject, ObjectMeta, Value
 from dra_scheduling.model.node_selectors import LabelSelector
 from dra_scheduling.model.pod_disruption_budgets import NumberOrPercent
-from dra_scheduling.model.pods import Pod, PodSpec
+from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME, Pod, PodSpec
+
+
+class OutlinedLabels(Value, frozen=True):
+    """The labels of a `TemplateOutline`."""
+
+    queue: str = field(default="", name="kai.scheduler/queue")
+
+
+class OutlinedMeta(Value, frozen=True):
+    """The metadata of a `TemplateOutline`."""
+
+    labels: OutlinedLabels = OutlinedLabels()
+
+
+class OutlinedSpec(Value, frozen=True):
+    """The spec of a `TemplateOutline`."""
+
+    scheduler_name: str = KUBE_SCHEDULER_NAME
+
+
+class TemplateOutline(Value, frozen=True):
+    """Where the pods of a template go. Whole templates would cost as much memory as the pods."""
+
+    metadata: OutlinedMeta = OutlinedMeta()
+    spec: OutlinedSpec = OutlinedSpec()
 
 
 class LabelSetSpec(Value, frozen=True):
@@ -25,6 +52,7 @@ class LabelSelectorSpec(Value, frozen=True):
     replicas: int | None = None
     pod_management_policy: str = ""
     """Only of a StatefulSet."""
+    template: TemplateOutline = TemplateOutline()
 
 
 class RollingUpdateSteps(Value, frozen=True):
@@ -149,6 +177,7 @@ class BatchJobSpec(Value, frozen=True):
     active_deadline_seconds: int | None = None
     pod_replacement_policy: str = ""
     managed_by: str = ""
+    template: TemplateOutline = TemplateOutline()
 
 
 class UncountedPods(Value, frozen=True):
@@ -171,8 +200,12 @@ class BatchJobStatus(Value, frozen=True):
 
     def holds(self, *types: str) -> bool:
         """Whether a condition of one of these types is true."""
+        return self.true_condition(*types) is not None
+
+    def true_condition(self, *types: str) -> dict[str, object] | None:
+        """Return the first condition of these types that is true."""
         readable = (one for one in self.conditions if isinstance(one, dict))
-        return any(one.get("type") in types and one.get("status") == "True" for one in readable)
+        return next((one for one in readable if one.get("type") in types and one.get("status") == "True"), None)
 
 
 class BatchJob(NamespacedObject, frozen=True):

@@ -90,13 +90,10 @@ def test_check_and_explain_name_the_annotations_that_are_ignored() -> None:
         assert '"noon" is ignored: expected a time' in out.replace('\\"', '"')
 
 
-@pytest.mark.parametrize(("hours", "is_named"), [(None, True), (2, False)])
-def test_explain_names_the_wrong_run_time_of_a_running_pod_if_there_is_no_expected_start(
-    *, hours: int | None, is_named: bool
-) -> None:
-    wrong = {"hours": hours, "metadata": {"annotations": {KAI_RUN_TIME_ANNOTATION: "4"}}}
+def test_a_wrong_run_time_is_named_on_its_own_job_only() -> None:
+    change = {"pods": {"run": {"hours": None, "metadata": {"annotations": {KAI_RUN_TIME_ANNOTATION: "4"}}}}}
 
-    found = json.loads(run("explain", "pod", "member-00", change={"pods": {"run": wrong}}, output="json"))
+    waits, runs = (json.loads(run("explain", "pod", one, change=change, output="json")) for one in ("member-00", "run"))
 
-    assert (found["line"]["expectedStart"] is None) == is_named
-    assert ["/run: " in one and '"4" is ignored' in one for one in found.get("ignored", ())] == [True] * is_named
+    assert (waits["line"]["expectedStart"], waits.get("ignored")) == (None, None)
+    assert ['"4" is ignored' in one for one in runs["ignored"]] == [True]

@@ -3,6 +3,7 @@
 import html
 import json
 import re
+import time
 from pathlib import Path
 from urllib.request import ProxyHandler, build_opener
 
@@ -17,6 +18,8 @@ from dra_cluster.cluster import Cluster
 from dra_cluster.operators import RunningOperator
 from dra_cluster.world import World
 from dra_controlplane.waiting import wait_until
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.state.maintenance_window import MAINTENANCE_AT
 
 pytestmark = [pytest.mark.long, pytest.mark.controlplane]
 
@@ -183,6 +186,52 @@ def test_every_page_that_is_linked_opens_and_has_the_same_answers(site, research
         path for path in ("", "queues", "queues/lab") if "lab borrows gpu 4 2 4 unlimited 2" not in texts[path]
     ] == []
     assert [path for path, text in texts.items() if "default-queue" in text or "`dra explain`" in text] == []
+
+
+def test_the_owner_hears_of_refused_pods_a_failure_a_wrong_run_time_and_a_maintenance(apart, site, researcher):
+    wrong = {"metadata": {"annotations": {"dra-scheduler.dev/expected-run-time": "3:00:00"}}}
+    site.create(merged(workload("train", 1, pods=2), wrong))
+    site.create(workload("short", 1))
+    site.create(merged(workload("held", 1), {"spec": {"suspend": True}}))
+    site.create(merged(workload("late", 8), {"spec": {"activeDeadlineSeconds": 1}}))
+    for name, kind in (("refused", "Job"), ("chat", "Deployment")):
+        site.create(merged(workload(name, 1, kind=kind), {"spec": {"template": {"spec": {"priorityClassName": "no"}}}}))
+    site.mirror.until(lambda: len(site.bound_pods()) == 3, "the pods of train and short")
+    node = site.api.find("v1/nodes", site.find_pod(site.bound_pods()[0])["spec"]["nodeName"])
+    site.api.put(merged(node, {"metadata": {"annotations": {MAINTENANCE_AT: time_of(time.time() + 86_400)}}}))
+
+    def rows(*login: str) -> dict[str, tuple]:
+        listed = json.loads(dra("jobs", "-n", site.namespace, *login).out)
+        return {
+            one["name"]: (one["state"], one["reason"], *(each["summary"] for each in one["notes"])) for one in listed
+        }
+
+    expected = {
+        "train": ("running", None, "Maintenance planned", "Run time ignored"),
+        "short": ("running", None),
+        "held": ("waiting", "JobSuspended"),
+        "late": ("failed", "JobFailed"),
+        "refused": ("waiting", "FailedCreate"),
+        "chat": ("waiting", "FailedCreate"),
+    }
+    wait_until(lambda: rows(*researcher.login) == expected, "the rows of the researcher")
+    site.create({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "root"}})
+    binding = {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRoleBinding", "metadata": {"name": site.namespace}}
+    subjects = [{"kind": "ServiceAccount", "name": "root", "namespace": site.namespace}]
+    site.create(binding | {"roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}, "subjects": subjects})
+    assert rows("--kubeconfig", str(apart.operators.login_of(site.namespace, "root"))) == expected
+    site.api.delete(f"{RBAC}/v1/clusterrolebindings", site.namespace)
+    (event,) = site.api.items(
+        "v1/events", namespace=site.namespace, selectors={"fieldSelector": "reason=MaintenancePlanned"}
+    )
+    assert (event["involvedObject"]["kind"], event["involvedObject"]["name"], event["count"]) == ("Job", "train", 1)
+
+    site.remove("v1/events", event["metadata"]["name"])
+    told = researcher.reads("explain job train")
+    assert (event["message"] in told, '"3:00:00" is ignored' in told) == (True, True)
+    assert "has failed (DeadlineExceeded)" in researcher.reads("explain job late")
+    for subject in ("job refused", "deployment chat"):
+        assert "no PriorityClass with name no was found" in researcher.reads(f"explain {subject}")
 
 
 def test_the_view_goes_with_the_last_job(site, researcher):

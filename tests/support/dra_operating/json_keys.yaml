@@ -10,13 +10,14 @@ dra jobs:
     state, queue, priority: Its state, its queue and its priority. The last two are null if there is none, or if you may not see it.
     placed, pending: How many of its pods have a node, and how many wait.
     devices: What its pods use and ask for, by resource.
-    created, since: When the workload was created, and when its oldest waiting pod was.
+    created, since: When the workload was created, and when its oldest waiting pod was. For a failed Job, `since` is when it failed.
     position, expectedStart, reservedNodes: For a waiting job, its position in its queue, its expected start and the nodes that are reserved for it.
     notBefore: For a job beyond the forecast, the time up to which it is not expected to start, if that is known.
-    reason, summary, message: Why it waits, as a [reason](messages.md#why-a-pod-waits), in a few words, and in full.
+    reason, summary, message: Why it waits, as a [reason](messages.md#why-a-pod-waits) or [that of a workload without pods](messages.md#why-a-workload-has-no-pods), in a few words, and in full.
     overrun: Whether it has run for longer than its queue's `maxRunTime`.
     idleSince: Since when its GPUs are idle, or null.
     borrows: Whether it can be evicted because its queue borrows.
+    notes: ["That further pods are refused, a run time or checkpoint is ignored, or a maintenance is planned on its nodes.", dra_reports.listings.job_list.job_notes:JobNote]
 
 dra queues:
   intro: It prints a list, with an entry for each queue. If you may not list Queues, an entry has only `name`, `waiting`, `line` and `view`.
@@ -158,19 +159,21 @@ dra simulate:
     explanation: For `--explain`, the keys of [`dra explain`](#dra-explain).
 
 dra explain:
-  intro: It prints one object. A workload without a pending pod has only the keys of the first five rows.
+  intro: It prints one object. A workload without a pending pod has only the keys of the first six rows, and `ignored`.
   from:
     - commands.explain.run:_of_pods
+    - commands.explain.run:_of_missing
     - commands.explain.run:_threats
     - commands.explain.run:_risk
     - commands.explain.run:_with_history
     - commands.explain.run:_explained
     - commands.explain.run:_as_written
     - commands.explain.json_output:explanation_as_json
-  nested: [ofEarlierWorkload, reason, message]
+  nested: [ofEarlierWorkload, reason, message, remedy]
   keys:
     workload, summary: Only for a workload, its name and how many of its pods wait.
     pods: Only for a workload, each `pod` and its `outcome`. For a service, `replica` says whether it is `safe` or `preemptible`.
+    missingPods: Only if its controller [creates no pods](messages.md#why-a-workload-has-no-pods), the `reason`, Kubernetes' `message` and a `remedy`.
     warnings: Only if there are any.
     evictionRisk: ["Only if pods run: their `queue`, whether any is `preemptible`, whether it `borrows` from other queues, and that as `text`.", dra_reports.listings.job_list.eviction_risks:EvictionRisk]
     evictionHistory: Only if there are any, the entries of its [EvictionRecord](record-fields.md#evictionrecord), the last one first. Those of a deleted workload of the same name have `ofEarlierWorkload`.

@@ -16,6 +16,18 @@ intros:
     The message is in the pod's condition `PodScheduled` and its Event `FailedScheduling`. The reason is in the JSON of `dra explain` and
     `dra simulate`, and in the metric `dra_scheduler_pending_pods`.
   withinQuota: |
+    ## Why a workload has no pods
+
+    The scheduler writes nothing here. `dra jobs`, `dra explain` and the web view read the cause from the workload and its Events, and quote Kubernetes' message.
+
+    | reason | cause | what to do |
+    |---|---|---|
+    | `JobFailed` | The Job has the condition `Failed`. | Remove the cause, then delete the Job and create it again. If its pods were evicted, add a [`podFailurePolicy`](../use/workloads.md). |
+    | `JobSuspended` | The Job has `suspend: true`. | Resume it, or the workload that owns it. |
+    | `JobNotAdmitted` | It is suspended, and names a queue of Kueue. | Wait, or read why in Kueue's Workload. |
+    | `FailedCreate` | The API server refuses the pods of a Job, ReplicaSet or StatefulSet, for example for a ResourceQuota or a policy. | Remove the cause, or change the pods. If some pods exist, this is a note beside their state. |
+    | `JobBackoff` | The Job's pods were evicted, and Kubernetes delays the next ones. | Wait. The message says how long. |
+
     ## Why a job waits within its quota
 
     The cause is the reason of the Queue's condition `WaitingWithinQuota`. It is also in the column `WAITING-WITHIN-QUOTA` of `kubectl get queues`,

@@ -23,11 +23,13 @@ from dra_reports.explain.wait_summary import summary_in, warnings_about, without
 from dra_reports.explain.workload_pods import WorkloadIndex
 from dra_reports.listings.gang_states import left_to_others
 from dra_reports.listings.job_list.eviction_risks import eviction_risk
+from dra_reports.listings.job_list.job_notes import job_warnings, unreadable_times
+from dra_reports.listings.job_list.missing_pods import MissingPods, why_missing
 from dra_reports.listings.job_list.returning_jobs import returning_jobs
 from dra_reports.listings.job_list.stalled_pods import stall_text
 from dra_reports.listings.queue_tables import first_of
 from dra_reports.snapshots.written_state import written_reason
-from dra_reports.text.blocks import Block, Table, counted
+from dra_reports.text.blocks import Block, Table, counted, paragraph
 from dra_reports.text.kind_words import means
 from dra_reports.text.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_reports.text.subjects import ManifestSubject, subject_of
@@ -35,12 +37,13 @@ from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.evictions.past_evictions import workload_of
+from dra_scheduling.jobs.job_names import WorkloadName
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, PastEviction
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, NO_LEADER, Shard
-from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import write_value
 
 UNSEEN = "The verdict of each node needs the right to list nodes, devices and the pods of all namespaces."
@@ -66,18 +69,19 @@ class _History(NamedTuple):
 
 
 class _Workload(NamedTuple):
-    """What was asked about, if that is more than one pod: its title, its pods by state, and the pending ones."""
+    """What was asked about, if that is more than one pod: its title, its pods by state, the pending ones, and all."""
 
     title: str
     table: Table
     pending: Sequence[Pod]
+    pods: Sequence[Pod]
 
 
 def run_explain(arguments: argparse.Namespace) -> int:
     """Show why a pod or a workload waits, without scheduling any other. Raises `UnusableInputError`."""
     # Where the user may not list the pods of all namespaces, this one is asked.
     arguments.namespace = arguments.name.rpartition("/")[0] or arguments.namespace
-    return run_listing(arguments, _listing, (Pod,), scope=ReadScope.PERMITTED, finds_shard=True)
+    return run_listing(arguments, _listing, (Pod,), (KubernetesEvent,), scope=ReadScope.PERMITTED, finds_shard=True)
 
 
 def _listing(snapshot: CommandSnapshot) -> Listing:
@@ -138,6 +142,10 @@ def _of_existing(snapshot: CommandSnapshot, name: str, namespace: str | None) ->
         back = returning_jobs(snapshot).get(subject.key) if subject.kind == "Job" else None
         if back and not arguments.selector.terms and all(pod.is_finished for pod in pods):
             return _of_pods(snapshot, cluster, str(subject), (), f", because it was {back.text}"), history
+        if not arguments.selector.terms and (
+            missing := why_missing(snapshot, WorkloadName(subject.kind, *subject.key), pods)
+        ):
+            return _of_missing(snapshot, subject, pods, missing), history
         return _of_pods(snapshot, cluster, str(subject), pods, _why_no_pods(snapshot, subject)), history
     pods = [pod for pod in snapshot.of(Pod) if arguments.selector.matches(pod.metadata.labels)]
     if not name:
@@ -175,6 +183,8 @@ def _of_pods(snapshot: CommandSnapshot, cluster: Cluster, title: str, pods: Sequ
     table = Table(headers=("PODS", "STATE"), rows=tuple((first_of(some), state) for state, some in by_state.items()))
     if not pending:
         keys, lines = _threats(snapshot, pods)
+        if ignored := [one.message for one in unreadable_times(snapshot, pods)]:
+            keys, lines = {**keys, "ignored": ignored}, [*lines, *ignored]
         waiting = (pod for pod in pods if not (pod.spec.node_name or pod.is_finished))
         if any(pod.spec.scheduler_name not in cluster.scheduler_names for pod in waiting):
             name = min(cluster.scheduler_names)
@@ -182,9 +192,22 @@ def _of_pods(snapshot: CommandSnapshot, cluster: Cluster, title: str, pods: Sequ
         return _single(title, {**item, **keys}, [f"{title}: {summary}", *lines, table])
     reported = (pod for pod in pending if written_reason([pod]))
     chosen = next(reported, pending[0]) if snapshot.is_partial else most_telling(explain_cache(snapshot), pending)
-    explanation, blocks = _explained(snapshot, chosen, _Workload(f"{title}: {summary}", table, pending))
+    explanation, blocks = _explained(snapshot, chosen, _Workload(f"{title}: {summary}", table, pending, pods))
     keys, lines = _risk(snapshot, pods)
     return _single(title, {**item, **explanation, **keys}, [*blocks, *lines])
+
+
+def _of_missing(
+    snapshot: CommandSnapshot, subject: ManifestSubject, pods: Sequence[Pod], missing: MissingPods
+) -> Listing:
+    """Return why a workload gets no pods, and those that it has left."""
+    title = str(subject)
+    left = _of_pods(snapshot, snapshot.cluster, title, pods, "")
+    summary = f"{'no pod runs' if pods else 'no pods'}, because {missing.clause(subject.kind)}"
+    why = {"reason": missing.cause.reason, "message": missing.message or None, "remedy": missing.remedy}
+    said = [f"Kubernetes: {missing.message}"] if missing.message else []
+    lines = paragraph([f"{title}: {summary}", *said, f"What to do: {missing.remedy}"])
+    return _single(title, {**left.items[title], "summary": summary, "missingPods": why}, [lines, *left.blocks[1:]])
 
 
 def _risk(snapshot: CommandSnapshot, pods: Sequence[Pod]) -> tuple[Item, list[str]]:
@@ -199,6 +222,7 @@ def _threats(snapshot: CommandSnapshot, pods: Sequence[Pod]) -> tuple[Item, list
     cluster, (keys, lines) = snapshot.cluster, _risk(snapshot, pods)
     of_jobs = {cluster.jobs.job_of(pod).key: pod for pod in pods}.values()
     texts = list(dict.fromkeys(text for pod in of_jobs for text in warnings_about(cluster, pod)))
+    texts += (one.message for one in job_warnings(snapshot, pods))
     return {**keys, "warnings": texts} if texts else keys, [*lines, *(f"Warning: {text}" for text in texts)]
 
 
@@ -212,9 +236,7 @@ def _pods_text(cluster: Cluster, pods: Sequence[Pod]) -> str:
 
 
 def _why_no_pods(snapshot: CommandSnapshot, subject: ManifestSubject) -> str:
-    jobs = (subject_of(job) for job in snapshot.of(BatchJob) if job.spec.suspend)
-    others = (ManifestSubject(one.kind, one.key) for one in snapshot.workloads if one.is_suspended)
-    if subject in {*jobs, *others}:
+    if any(one.is_suspended and subject == (one.kind, one.key) for one in snapshot.workloads):
         return ", because it is suspended"
     return ". Its status and events say why its controller creates none (kubectl describe)"
 
@@ -242,7 +264,7 @@ def _explained(snapshot: CommandSnapshot, pod: Pod, workload: _Workload | None =
 def _with_verdicts(snapshot: CommandSnapshot, pod: Pod, workload: _Workload | None) -> tuple[Item, list[Block]]:
     cluster = snapshot.cluster
     found = explain_with_supply(cluster, pod, snapshot.now, snapshot.settings.eviction, explain_cache(snapshot))
-    return _shown(snapshot, replace(found, ignored=ignored_times(snapshot, cluster, pod, found.line)), workload)
+    return _shown(snapshot, replace(found, ignored=ignored_times(snapshot, cluster, pod)), workload)
 
 
 def _as_written(snapshot: CommandSnapshot, pod: Pod, workload: _Workload | None) -> tuple[Item, list[Block]]:
@@ -270,6 +292,8 @@ def _shown(snapshot: CommandSnapshot, found: Explanation, workload: _Workload | 
     # A shard has its own copies of the pods, and not those of other shards.
     siblings = filter(None, (cluster.pod(one.key) for one in (workload.pending if workload else ())))
     summary = summary_in(snapshot, found, list(filter(cluster.is_pending, siblings)))
+    notes = job_warnings(snapshot, workload.pods if workload else [found.pod])
+    summary = replace(summary, warnings=(*summary.warnings, *(one.message for one in notes)))
     if absence := scheduler_absence(snapshot):
         summary = without_scheduler(summary, absence)
     blocks: list[Block] = [summary_block(workload.title if workload else pod_title(found, summary), summary)]

@@ -14,7 +14,8 @@ def _add_jobs(jobs: argparse.ArgumentParser) -> None:
         jobs,
         "--state",
         choices=("degraded", "waiting", "running", "finished", "failed", "empty", "all"),
-        help="only the jobs in this state (may be repeated; finished includes failed; default: those that wait or run)",
+        help="only the jobs in this state (may be repeated; finished includes failed; "
+        "default: those that wait or run, and Jobs that failed in the last day)",
     )
     add_view(jobs, "list only the jobs of this namespace", "jobs of a workload, pod or PodGroup")
     add_setting_flags(jobs, {"gpu", "scheduler_name", "opt_in", "quota_remainder", "shared_queues", *FAULT_SETTINGS})

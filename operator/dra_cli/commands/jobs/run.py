@@ -9,6 +9,7 @@ from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.sources.job_selection import job_selection
 from dra_cli.sources.snapshots import CommandSnapshot, ReadScope
 from dra_reports.listings.job_list.eviction_risks import BORROWS_TITLE, eviction_risk
+from dra_reports.listings.job_list.job_notes import job_notes
 from dra_reports.listings.job_list.overruns import (
     IDLE_TITLE,
     OVERRUN_TEXT,
@@ -38,6 +39,7 @@ from dra_reports.text.subjects import ManifestSubject, subject_of
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.podgroups import QueuePosition
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE
@@ -50,7 +52,7 @@ ONLY_WIDE = ("PRIORITY", "MESSAGE")
 
 def run_jobs(arguments: argparse.Namespace) -> int:
     """List the jobs that pass the filters. Raises `UnusableInputError`."""
-    return run_listing(arguments, _listing, (Pod,), scope=ReadScope.PERMITTED)
+    return run_listing(arguments, _listing, (Pod,), (KubernetesEvent,), scope=ReadScope.PERMITTED)
 
 
 def _listing(snapshot: CommandSnapshot) -> Listing:
@@ -107,7 +109,11 @@ def _wanted(snapshot: CommandSnapshot) -> list[WorkloadRow]:
         raise unknown_name("job or service", arguments.name, (one.whole.name for one in every))
     states = arguments.state or (("all",) if arguments.name else (WAITING, RUNNING))
     states = (*states, FAILED) if FINISHED in states else states
-    return [one for one in rows if "all" in states or any(map(one.is_in, states))]
+    return [
+        one
+        for one in rows
+        if "all" in states or any(map(one.is_in, states)) or (not arguments.state and one.has_just_failed(snapshot.now))
+    ]
 
 
 def _creation_times(snapshot: CommandSnapshot, rows: Iterable[WorkloadRow]) -> Iterator[str]:
@@ -143,7 +149,7 @@ def _item(snapshot: CommandSnapshot, line: Item, row: WorkloadRow, devices: Mapp
         "name": job.name,
         "state": row.state,
         "queue": (job.queue or None) if has_queues(snapshot) else None,
-        "priority": None if snapshot.is_partial or job.key.kind == "Job" else job.priority,
+        "priority": None if snapshot.is_partial or job.key not in job_summaries(snapshot).by_key else job.priority,
         "placed": job.placed,
         "pending": job.pending,
         "devices": devices,
@@ -156,6 +162,7 @@ def _item(snapshot: CommandSnapshot, line: Item, row: WorkloadRow, devices: Mapp
         "overrun": is_overrun,
         "idleSince": time_of(idle.since) if idle else None,
         "borrows": bool(risk and risk.borrows),
+        "notes": [one._asdict() for one in job_notes(snapshot, pods)],
     }
 
 
@@ -165,12 +172,16 @@ def _cells(item: Item, now: str) -> tuple[str, ...]:
         start = f"in over {age_text(now, item['notBefore'], is_rounded=True)}"
     start = start or ("unknown" if item["position"] else "")
     others = ", ".join(f"{amount} {name}" for name, amount in item["devices"].items())
+    summary, message = (
+        "; ".join(dict.fromkeys(filter(None, (one[key] for one in (item, *item["notes"])))))
+        for key in ("summary", "message")
+    )
     cells = (
         *(item["namespace"], f"{item['kind'].lower()}/{item['name']}", item["state"], item["queue"]),
         *(f"{item['placed']}/{item['placed'] + item['pending']}", item["devices"].get(GPU) or others),
         *(age_text(item["created"] or "", now), item["position"]),
         # The forecast takes a pod that has just overrun its run time for gone.
         "soon" if start == "now" and item["reason"] != PENDING else start,
-        *(item["summary"], item["priority"], item["message"]),
+        *(summary, item["priority"], message),
     )
     return tuple("-" if cell in {None, ""} else str(cell) for cell in cells)

@@ -30,13 +30,25 @@ def _selects_its_pods(spec: Json, path: str) -> Faults:
             yield WireFault(f'{path}.template.metadata.labels["{key}"]', problem)
 
 
+def _spec(*validators: Validator) -> Validator:
+    """Return the validator of a workload. A dump has only the outline of its template, which is not judged."""
+    whole = at("spec", *validators)
+
+    def validate(raw: Json, path: str) -> Faults:
+        spec = raw.get("spec") or {}
+        is_outline = raw["metadata"].get("uid") and "containers" not in ((spec.get("template") or {}).get("spec") or {})
+        return whole({"spec": {**spec, "template": None}} if is_outline else raw, path)
+
+    return validate
+
+
 _ALWAYS = _template(text(lambda policy: policy in {"", "Always"}, "Always"))
 _JOB_SPEC = all_of(
     _template(one_of("Never", "OnFailure")),
     at("completionMode", one_of("NonIndexed", "Indexed")),
     *(at(field, valid.NOT_NEGATIVE) for field in ("backoffLimit", "activeDeadlineSeconds", "ttlSecondsAfterFinished")),
 )
-JOB = at("spec", _JOB_SPEC)
+JOB = _spec(_JOB_SPEC)
 CRON_JOB = at("spec", at("jobTemplate.spec", _JOB_SPEC), at("concurrencyPolicy", one_of("Allow", "Forbid", "Replace")))
-WITH_SELECTOR = at("spec", at("selector", valid.LABEL_SELECTOR), _selects_its_pods, _ALWAYS)
+WITH_SELECTOR = _spec(at("selector", valid.LABEL_SELECTOR), _selects_its_pods, _ALWAYS)
 REPLICATION_CONTROLLER = at("spec", _ALWAYS)

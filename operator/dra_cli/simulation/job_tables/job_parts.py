@@ -75,7 +75,9 @@ class WholeJob(BatchJob, frozen=True):
 def whole_job(job: BatchJob, raw: Mapping[str, object]) -> WholeJob:
     """Return the Job with the rest of its manifest. Raises `InvalidObjectError`."""
     rest = read_as(_Rest, raw)
-    return WholeJob(job.metadata, job.spec, job.status, rest.spec.template, rest.status.completion_time)
+    # A dump has only the outline of a template.
+    template = rest.spec.template if rest.spec.template and rest.spec.template.spec.containers else None
+    return WholeJob(job.metadata, job.spec, job.status, template, rest.status.completion_time)
 
 
 def read_part(raw: Mapping[str, object]) -> KubernetesObject:

@@ -5,21 +5,35 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import NamedTuple
 
+from dra_reports.listings.job_list.missing_pods import (
+    JOB_FAILED,
+    Controller,
+    is_meant_for_us,
+    missing_pods,
+    names_of,
+    next_pod,
+)
 from dra_reports.listings.job_list.returning_jobs import returning_jobs
-from dra_reports.listings.job_summaries import PHASES, WAITING, JobSummaries, JobSummary, JobTrouble, job_summaries
+from dra_reports.listings.job_summaries import (
+    FAILED,
+    PHASES,
+    WAITING,
+    JobSummaries,
+    JobSummary,
+    JobTrouble,
+    job_summaries,
+)
 from dra_reports.listings.wait_causes import PendingCause
 from dra_reports.snapshots.snapshot import Snapshot
 from dra_reports.snapshots.written_state import published
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.job_names import WorkloadName
-from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.crds.queues import Queue
-from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.queues.amounts import GPU, figure
@@ -29,6 +43,8 @@ from kube_cel.quantity import NANO_PER_UNIT
 DEGRADED = "degraded"
 """Stands in a filter for the jobs that need repair or have a faulty device, in any phase."""
 STATES = (DEGRADED, *PHASES)
+FAILED_SECONDS = 86_400
+"""So long a failed Job is listed by default: its owner sees it the next morning, and old ones do not pile up."""
 BACKING_OFF = PendingCause("JobBackoff", "Evicted, waits for new pods")
 
 
@@ -44,32 +60,64 @@ class WorkloadRow(NamedTuple):
         """One of `STATES`."""
         return DEGRADED if self.troubles else self.whole.phase
 
+    def has_just_failed(self, now: str) -> bool:
+        """Whether it is a Job that has failed within the last day."""
+        return self.whole.cause is JOB_FAILED and seconds_of(now) - seconds_of(self.whole.since) < FAILED_SECONDS
+
     def is_in(self, state: str) -> bool:
         """Whether any part is in this state."""
         return self.state == state or any(one.phase == state for one in self.parts)
 
 
 def listed_jobs(snapshot: Snapshot) -> list[JobSummary]:
-    """Return all jobs by namespace and name. An evicted Job waits, although it has no pods yet."""
-    jobs = job_summaries(snapshot).in_order()
-    if not (returning := returning_jobs(snapshot)):
-        return jobs
-    named = grouped_by(jobs, lambda one: one.workload or WorkloadName(one.kind, one.key.namespace, one.name))
-    by_key = {one.key: one for one in jobs}
-    for key, back in returning.items():
-        parts = named.get(WorkloadName("Job", *key)) or [_without_pods(snapshot, back.job)]
-        if not any(one.placed or one.pending for one in parts):
-            by_key[parts[0].key] = parts[0]._replace(phase=WAITING, cause=BACKING_OFF, message=back.text)
+    """Return all jobs by namespace and name, with those whose controllers create no pods."""
+    summaries = job_summaries(snapshot)
+    if not (changed := _without_pods(snapshot)):
+        return summaries.in_order()
+    by_key = {one.key: one for one in summaries.in_order()} | changed
     return [by_key[key] for key in sorted(by_key)]
 
 
-def _without_pods(snapshot: Snapshot, key: JobKey) -> JobSummary:
-    """Return a Job by its own labels and its owners'. Its template is not read, so the queue may be unknown."""
-    meta = snapshot.by_key(BatchJob)[ObjectKey(key.namespace, key.name)].metadata
-    owner = OwnerReference(api_version="batch/v1", kind="Job", name=key.name, uid=meta.uid, controller=True)
-    job = snapshot.cluster.jobs.job_of(Pod(ObjectMeta(namespace=key.namespace, owner_references=(owner,))))
-    queue = "" if job.queue == DEFAULT_QUEUE else job.queue
-    return JobSummary(key, key.name, "Job", queue, job.priority, WAITING, 0, 0, meta.creation_timestamp)
+def listed_waiting(snapshot: Snapshot) -> list[JobSummary]:
+    """Return those of them that wait, in no order."""
+    return [one for one in (job_summaries(snapshot).waiting | _without_pods(snapshot)).values() if one.phase == WAITING]
+
+
+def _without_pods(snapshot: Snapshot) -> dict[JobKey, JobSummary]:
+    """Return the jobs of which no pod waits or runs, and whose controllers tell why."""
+    summaries, found = job_summaries(snapshot), dict[JobKey, JobSummary]()
+    missing, returning = missing_pods(snapshot), returning_jobs(snapshot)
+    if not (missing or returning):
+        return found
+    named = grouped_by(
+        summaries.by_key.values(), lambda one: one.workload or (one.kind, one.key.namespace, one.name, "")
+    )
+
+    def idle_parts(controller: Controller, key: JobKey | None = None) -> Sequence[JobSummary]:
+        pod, names = next_pod(controller), names_of(snapshot, controller)
+        of_pods = snapshot.cluster.jobs.pods_of_batch_job(controller.key) if isinstance(controller, BatchJob) else ()
+        keys = sorted(set(filter(None, map(summaries.of_pod.get, of_pods))))
+        parts = named.get(names[0]) or named.get(names[1]) or [summaries.by_key[one] for one in keys]
+        if not parts and (key or is_meant_for_us(snapshot, pod)):
+            job, (kind, namespace, name, _) = snapshot.cluster.jobs.job_of(pod), names[0]
+            queue = "" if job.queue == DEFAULT_QUEUE or job.admitted_by else job.queue
+            state = (WAITING, 0, 0, controller.metadata.creation_timestamp)
+            return [JobSummary(key or JobKey(namespace, name, kind), name, kind, queue, job.priority, *state)]
+        return () if any(one.placed or one.pending for one in parts) else parts
+
+    for one in missing:
+        phase = FAILED if one.cause is JOB_FAILED else WAITING
+        for part in idle_parts(one.controller):
+            found[part.key] = part._replace(
+                phase=phase,
+                cause=one.cause,
+                message=one.text(part.workload.kind if part.workload else part.kind),
+                since=one.since or part.since,
+            )
+    for key, back in returning.items():
+        for part in idle_parts(snapshot.by_key(BatchJob)[key], back.job)[:1]:
+            found[part.key] = part._replace(phase=WAITING, cause=BACKING_OFF, message=back.text)
+    return found
 
 
 def workload_rows(snapshot: Snapshot, jobs: Iterable[JobSummary]) -> list[WorkloadRow]:

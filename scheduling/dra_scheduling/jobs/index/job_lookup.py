@@ -182,6 +182,11 @@ class JobLookup:
         """Return the topmost of the pod's owners that are known."""
         return self._owners.lineage(pod).top
 
+    def workload_of(self, pod: Pod) -> OwnerReference | None:
+        """Return the same below any CronJob, whose Jobs have nothing to do with each other."""
+        top = self.top_owner(pod)
+        return pod.metadata.controller if top is None or top.kind == "CronJob" else top
+
     def labelled_for(self, pod: Pod) -> str:
         """Return the object whose shard label wins: the group that the pod names, else its top owner, else the pod."""
         member, top = self.membership(pod), self.top_owner(pod)

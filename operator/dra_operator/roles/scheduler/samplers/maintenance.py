@@ -64,9 +64,7 @@ class MaintenanceSampler:
         self._report_event(warning(workload, PLANNED, maintenance_text(first, windows[first]) + more))
 
     def _workload_of(self, pod: Pod) -> Regarding:
-        top = self._cluster.jobs.top_owner(pod)
-        # The later Jobs of a CronJob are other jobs.
-        owner = pod.metadata.controller if top is None or top.kind == "CronJob" else top
+        owner = self._cluster.jobs.workload_of(pod)
         if owner is None or not owner.uid:
             return Regarding.of(pod)
         namespace = pod.key.namespace
