@@ -45,6 +45,9 @@ spec:
                   description: The time of long gaps in counting. Only pods that ran through a gap count for it.
                   type: integer
                   minimum: 0
+                isSplit:
+                  description: Whether the borrowed time is known for the whole day.
+                  type: boolean
                 entries:
                   description: The totals by queue, namespace and model.
                   type: array
@@ -67,5 +70,13 @@ spec:
                         minimum: 0
                       devices:
                         description: The GPUs in use at the time until.
+                        type: number
+                        minimum: 0
+                      borrowedSeconds:
+                        description: The part of deviceSeconds that was above the queue's quota.
+                        type: number
+                        minimum: 0
+                      borrowedDevices:
+                        description: The part of devices that was above the queue's quota.
                         type: number
                         minimum: 0

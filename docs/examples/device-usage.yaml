@@ -16,7 +16,8 @@ metadata: {name: default.2026-03-01}
 status:
   since: "2026-03-01T00:00:00Z"
   until: "2026-03-02T00:00:00Z"
+  isSplit: true
   entries:
-    - {queue: speech, namespace: asr, model: NVIDIA H200, deviceSeconds: 691200, devices: 8}
+    - {queue: speech, namespace: asr, model: NVIDIA H200, deviceSeconds: 691200, devices: 8, borrowedSeconds: 172800, borrowedDevices: 2}
     - {queue: vision, namespace: detection, model: NVIDIA H200, deviceSeconds: 144000}
     - {queue: vision, namespace: notebooks, model: NVIDIA L4, deviceSeconds: 45000, devices: 0.75}

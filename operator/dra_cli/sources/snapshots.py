@@ -50,6 +50,10 @@ class ReadScope(Enum):
     """Read whatever the user may, and fail unless that includes the command's own kinds in one namespace."""
 
 
+class HiddenHoursError(UnusableInputError):
+    """The user may not read the records of GPU hours."""
+
+
 class CommandSnapshot(Snapshot):
     """The snapshot of a command, by its `arguments`, with what cannot be used of its files."""
 
@@ -212,16 +216,17 @@ def _insist(live: LiveCluster, needed: Kinds, *, everywhere: bool) -> None:
 
 
 def _insist_on_hours(live: LiveCluster, needed: Kinds) -> None:
-    """Raise `UnusableInputError` if the hours that a command is about are hidden, and would seem not to be recorded."""
+    """Raise `HiddenHoursError` if the hours that a command is about are hidden, and would seem not to be recorded."""
     if needed and needed[0] in {DailyUsage, DeviceUsage} and KIND_OF[needed[0]] in live.unseen:
-        message = "you may not read GPU hours; an administrator allows it by binding the ClusterRole dra-queue-reader"
-        raise UnusableInputError(InputProblem("cluster", "", "", message))
+        message = "everybody's GPU hours need the ClusterRole dra-queue-reader; dra usage shows those of your namespace"
+        raise HiddenHoursError(InputProblem("cluster", "", "", message))
 
 
 def mention_gaps(live: LiveCluster) -> None:
     """Report on standard error, once, what could not be read."""
     unseen = [kind.plural + kind.qualifier for kind, refusal in live.unseen.items() if refusal not in live.skipped]
-    if KIND_OF[Pod] in live.narrowed or (KIND_OF[ResourceClaim] in live.narrowed and live.is_confined()):
+    lacks_others = any(KIND_OF[one] in live.narrowed for one in (ResourceClaim, QueueView))
+    if KIND_OF[Pod] in live.narrowed or (lacks_others and live.is_confined()):
         # Such a user lacks some forty kinds, and can do nothing about it.
         sys.stderr.write(f"You see namespace {live.namespace} only, with what the scheduler has published there.\n")
         unseen = []

@@ -144,15 +144,17 @@ def _draw(blocks: Sequence[Block], stream: TextIO) -> None:
         terminal.print(drawn)
 
 
-def write_csv(headers: Sequence[str], rows: Iterable[Sequence[str | float]], stream: TextIO) -> None:
+def write_csv(headers: Sequence[str], rows: Iterable[Sequence[str | float | None]], stream: TextIO) -> None:
     """Write the rows under the headers."""
     write_rows((headers, *rows), stream)
 
 
-def write_rows(rows: Iterable[Sequence[str | float]], stream: TextIO) -> None:
+def write_rows(rows: Iterable[Sequence[str | float | None]], stream: TextIO) -> None:
     """Write rows of a CSV. A sign that could begin a spreadsheet's formula gets an apostrophe first."""
     csv.writer(stream, lineterminator="\n").writerows(map(_cell, row) for row in rows)
 
 
-def _cell(value: str | float) -> str:
+def _cell(value: str | float | None) -> str:
+    if value is None:
+        return ""
     return _FORMULA.sub("'", escaped(value)) if isinstance(value, str) else f"{value:f}".rstrip("0").rstrip(".")

@@ -5,6 +5,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import date
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_reports.snapshots.snapshot import Snapshot
 from dra_reports.text.blocks import some_of, span_text
 from dra_reports.text.kind_words import bare_name
@@ -20,10 +22,12 @@ from dra_scheduling.model.crds.device_usage import (
     DeviceUsageEntry,
     DeviceUsageStatus,
 )
-from dra_scheduling.queues.daily_hours import DAY, LONG_GAP_SECONDS, date_of, record_and_date
+from dra_scheduling.model.crds.queue_views import QueueView, ViewedHours
+from dra_scheduling.queues.daily_hours import DAY, LONG_GAP_SECONDS, counted_on, date_of, record_and_date
 from dra_scheduling.queues.device_hours import OTHERS
 
 SECONDS_PER_HOUR = 3_600
+EntryTest = Callable[[DailyUsageEntry], bool]
 
 
 class DeviceHours(NamedTuple):
@@ -96,7 +100,10 @@ def _present(snapshot: Snapshot) -> float:
 
 
 class UsagePeriod:
-    """The days from `first` through `last`. `records` has all stored days of each shard, also those outside."""
+    """The days from `first` through `last`. `records` has all stored days of each shard, also those outside.
+
+    For a user who may not read those, it has the days in the QueueViews, counted on until now.
+    """
 
     def __init__(self, snapshot: Snapshot, first: date, last: date) -> None:
         self._first, self._last, self._now = str(first), str(last), _present(snapshot)
@@ -106,21 +113,61 @@ class UsagePeriod:
             record, day = record_and_date(one.metadata.name)
             if record and own in {None, record}:
                 self.records.setdefault(record, {})[day] = one.status
+        self._viewed: dict[str, list[ViewedHours]] = {}
+        for view in snapshot.of(QueueView) if DailyUsage in snapshot.unseen else ():
+            if (hours := view.status.hours) and hours.days and own in {None, view.key.name}:
+                self._add_view(view.key.name, view.key.namespace, hours)
 
-    def hours(self, by: Sequence[str], is_wanted: Callable[[DailyUsageEntry], bool]) -> dict[tuple[str, ...], float]:
+    def _add_view(self, record: str, namespace: str, hours: ViewedHours) -> None:
+        self._viewed.setdefault(record, []).append(hours)
+        days = self.records.setdefault(record, {})
+        for one in (*hours.days[:-1], *counted_on(hours.days[-1], self._now)):
+            before = days.get(day := date_of(seconds_of(one.since)), replace(one, entries=()))
+            entries = (*before.entries, *(replace(entry, namespace=namespace) for entry in one.entries))
+            days[day] = replace(before, entries=entries, is_split=before.is_split and one.is_split)
+
+    def hours(self, by: Sequence[str], is_wanted: EntryTest) -> dict[tuple[str, ...], float]:
         """Return the sums by `day` and by fields of the entries, sorted."""
         sums = defaultdict[tuple[str, ...], float](float)
-        for days in self.records.values():
-            for day, status in self._within(days).items():
-                for one in filter(is_wanted, status.entries):
-                    sums[tuple(day if field == "day" else getattr(one, field) for field in by)] += one.device_seconds
+        for names, _, one in self._entries(by, is_wanted):
+            sums[names] += one.device_seconds
         return hours_of(sums)
+
+    def borrowed_hours(self, by: Sequence[str], is_wanted: EntryTest) -> dict[tuple[str, ...], float]:
+        """Return the borrowed part of those `hours` for all of whose days it is known."""
+        sums, unknown = defaultdict[tuple[str, ...], float](float), set()
+        for names, status, one in self._entries(by, is_wanted):
+            sums[names] += one.borrowed_seconds
+            if one.device_seconds and not status.is_split:
+                unknown.add(names)
+        return {names: round(one / SECONDS_PER_HOUR, 6) for names, one in sums.items() if names not in unknown}
+
+    def unsplit_days(self) -> list[str]:
+        """Return the days with hours of which it is not known how many were borrowed."""
+        every = (one for days in self.records.values() for one in self._within(days).items())
+        return sorted({day for day, status in every if status.entries and not status.is_split})
 
     def notes(self) -> Iterator[str]:
         """Yield a sentence for each way in which the hours may be incomplete."""
         for record, days in self.records.items():
             shard = "" if self.records.keys() == {RECORD_NAME} else f"Shard {record.removeprefix('shard-')}: "
-            yield from (shard + one for one in self._notes_on(days))
+            of_extent = self._notes_on_views(views) if (views := self._viewed.get(record)) else self._notes_on(days)
+            yield from (shard + one for one in (*of_extent, *self._notes_on_gaps(days)))
+
+    def _entries(
+        self, by: Sequence[str], is_wanted: EntryTest
+    ) -> Iterator[tuple[tuple[str, ...], DailyUsageStatus, DailyUsageEntry]]:
+        for days in self.records.values():
+            for day, status in self._within(days).items():
+                for one in filter(is_wanted, status.entries):
+                    yield tuple(day if field == "day" else getattr(one, field) for field in by), status, one
+
+    def _notes_on_views(self, views: Sequence[ViewedHours]) -> Iterator[str]:
+        if (since := max(one.since for one in views)) > f"{self._first}T00:00:00Z":
+            yield f"The hours that you can see begin at {since}."
+        ends = [one.days[-1].until for one in views if any(entry.devices for entry in one.days[-1].entries)]
+        if ends and date_of(seconds_of(min(ends))) <= self._last:
+            yield f"The GPUs that were in use at {min(ends)} count until now. A change shows within five minutes."
 
     def _within(self, days: Mapping[str, DailyUsageStatus]) -> dict[str, DailyUsageStatus]:
         return {day: status for day, status in days.items() if self._first <= day <= self._last}
@@ -137,6 +184,8 @@ class UsagePeriod:
         expected = map(date_of, range(int(max(start, since)) // DAY * DAY, int(min(end, until)), DAY))
         if missing := [day for day in expected if day not in days]:
             yield f"There is no record of {some_of(missing)}."
+
+    def _notes_on_gaps(self, days: Mapping[str, DailyUsageStatus]) -> Iterator[str]:
         within = self._within(days)
         if gaps := {day: one.gap_seconds for day, one in within.items() if one.gap_seconds}:
             when = f"for {span_text(sum(gaps.values()))} on {some_of([*gaps])}"

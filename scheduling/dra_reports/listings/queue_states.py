@@ -49,7 +49,7 @@ class QueueAmounts(msgspec.Struct, frozen=True, kw_only=True):
         return max(self.quota - self.allocated, 0) if self.quota < INFINITE else 0
 
 
-UNSEEN_QUEUES = "You may not list Queues: other queues and GPU hours need the ClusterRole dra-queue-reader."
+UNSEEN_QUEUES = "You may not list Queues: other queues need the ClusterRole dra-queue-reader."
 AS_WRITTEN = "Amounts are from the status of the Queues. Only the waiting jobs that you may see are shown."
 
 

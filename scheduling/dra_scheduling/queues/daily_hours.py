@@ -6,7 +6,7 @@ a new leader needs. The gap since then counts for the GPUs that were in use at b
 
 import re
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -17,6 +17,8 @@ from dra_scheduling.queues.device_hours import OTHERS, Account, DevicesInUse, de
 
 DAY = 86_400
 MOST_DAY_BYTES = 200_000
+BORROWED_BYTES = 75
+"""What an entry grows by if it has borrowed."""
 LONG_GAP_SECONDS = 900
 """More than a restart or a change of leader takes. Counting may have been off meanwhile, while pods came and went."""
 _NAME = re.compile(r"([-a-z0-9]+)\.(\d{4}-\d\d-\d\d)")
@@ -28,51 +30,86 @@ class ModelSample(NamedTuple):
 
     in_use: DevicesInUse
     by_creation: Mapping[tuple[Account, str], int]
+    borrowed_parts: Mapping[tuple[str, str], float] = {}
+    """By queue and model, the part of its GPUs that is above the queue's quota."""
+
+
+class _Use(NamedTuple):
+    """GPUs or GPU seconds, and the borrowed ones among them."""
+
+    whole: float = 0.0
+    borrowed: float = 0.0
+
+    def plus(self, other: _Use, times: int = 1) -> _Use:
+        return _Use(self.whole + other.whole * times, self.borrowed + other.borrowed * times)
+
+
+_NO_USE = _Use()
 
 
 @dataclass(slots=True)
 class _Day:
     since: int
     until: int
+    is_split: bool
+    devices: Mapping[Account, _Use]
     gap: int = 0
-    seconds: defaultdict[Account, float] = field(default_factory=lambda: defaultdict(float))
-    devices: Sums = field(default_factory=dict)
+    seconds: dict[Account, _Use] = field(default_factory=dict)
+
+    def status(self, entries: tuple[DailyUsageEntry, ...]) -> DailyUsageStatus:
+        return DailyUsageStatus(time_of(self.since), time_of(self.until), entries, self.gap, self.is_split)
+
+    def entries_of(self, accounts: Iterable[Account]) -> tuple[DailyUsageEntry, ...]:
+        seconds, devices = self.seconds, self.devices
+        return tuple(_entry(one, seconds.get(one, _NO_USE), devices.get(one, _NO_USE)) for one in sorted(accounts))
 
 
 class DailyMeter:
     """A meter that continues the latest stored day. It keeps totals, so a write that is repeated adds nothing."""
 
     def __init__(self, latest: DailyUsageStatus, sample: ModelSample, now: float) -> None:
-        since, until = int(seconds_of(latest.since) or now), int(seconds_of(latest.until) or now)
-        day = _Day(since, until, latest.gap_seconds, devices=_through_gap(latest, sample))
-        for one in latest.entries:
-            day.seconds[one.queue, one.namespace, one.model] += one.device_seconds
+        day = _day_of(latest, _through_gap(latest, sample), now)
         self._days = [day]
-        self.sample(sample, now, is_gap=now - until > LONG_GAP_SECONDS)
+        _count_until(
+            self._days, now, is_gap=now - day.until > LONG_GAP_SECONDS, is_split=day.is_split or not day.devices
+        )
+        self.sample(sample, now)
 
-    def sample(self, sample: ModelSample, now: float, *, is_gap: bool = False) -> None:
+    def sample(self, sample: ModelSample, now: float) -> None:
         """Count the previous sample until now, and this one from now on. A clock that was set back counts nothing."""
-        while True:
-            day = self._days[-1]
-            midnight = (day.since // DAY + 1) * DAY
-            elapsed = max(0, min(int(now), midnight) - day.until)
-            for account, devices in day.devices.items():
-                day.seconds[account] += devices * elapsed
-            day.until += elapsed
-            day.gap += elapsed if is_gap else 0
-            if day.until < midnight:
-                break
-            self._days.append(_Day(midnight, midnight, devices=day.devices))
-        day.devices = devices_of(sample.in_use)
+        _count_until(self._days, now)
+        parts = sample.borrowed_parts
+        self._days[-1].devices = {
+            account: _Use(devices, round(devices * parts.get((account[0], account[2]), 0.0), 9))
+            for account, devices in devices_of(sample.in_use).items()
+        }
+
+    def namespaces(self) -> set[str]:
+        """Return those that have a part in the days that it still has."""
+        return {account[1] for day in self._days for account in (*day.seconds, *day.devices)} - {OTHERS}
+
+    def days_of(self, namespace: str) -> list[DailyUsageStatus]:
+        """Return these days with the entries of one namespace."""
+        return [
+            day.status(day.entries_of({one for one in (*day.seconds, *day.devices) if one[1] == namespace}))
+            for day in self._days
+        ]
 
     def oldest(self) -> tuple[DailyUsageStatus, bool]:
         """Return the day that is to be stored next, and whether it is over."""
         day = self._days[0]
-        return DailyUsageStatus(time_of(day.since), time_of(day.until), _entries(day), day.gap), len(self._days) > 1
+        return day.status(_entries(day)), len(self._days) > 1
 
     def drop_oldest(self) -> None:
         """Forget a day that is over and stored."""
         del self._days[0]
+
+
+def counted_on(latest: DailyUsageStatus, now: float) -> list[DailyUsageStatus]:
+    """Return this day and the later ones until now, if its last GPUs have stayed in use."""
+    days = [_day_of(latest, {(one.queue, one.namespace, one.model): one.devices for one in latest.entries}, now)]
+    _count_until(days, now)
+    return [day.status(day.entries_of({*day.seconds, *day.devices})) for day in days]
 
 
 def date_of(seconds: float) -> str:
@@ -84,6 +121,34 @@ def record_and_date(name: str) -> tuple[str, str]:
     """Return the two parts of a DailyUsage's name; empty ones for a name that no scheduler gives."""
     found = _NAME.fullmatch(name)
     return (found[1], found[2]) if found and seconds_of(f"{found[2]}T00:00:00Z") else ("", "")
+
+
+def _day_of(stored: DailyUsageStatus, devices: Sums, now: float) -> _Day:
+    """Return a stored day, of whose last GPUs these `devices` are still in use."""
+    since, until = int(seconds_of(stored.since) or now), int(seconds_of(stored.until) or now)
+    seconds: dict[Account, _Use] = {}
+    staying: dict[Account, _Use] = {}
+    for one in stored.entries:
+        account = one.queue, one.namespace, one.model
+        seconds[account] = seconds.get(account, _NO_USE).plus(_Use(one.device_seconds, one.borrowed_seconds))
+        if one.devices and (left := devices.get(account)):
+            staying[account] = _Use(left, one.borrowed_devices * (left / one.devices))
+    return _Day(since, until, stored.is_split or not stored.entries, staying, stored.gap_seconds, seconds)
+
+
+def _count_until(days: list[_Day], now: float, *, is_gap: bool = False, is_split: bool = True) -> None:
+    """Count the devices of the last day, and add days as needed. `is_split` if their borrowed parts are known."""
+    while True:
+        day = days[-1]
+        midnight = (day.since // DAY + 1) * DAY
+        elapsed = max(0, min(int(now), midnight) - day.until)
+        for account, devices in day.devices.items():
+            day.seconds[account] = day.seconds.get(account, _NO_USE).plus(devices, elapsed)
+        day.until += elapsed
+        day.gap += elapsed if is_gap else 0
+        if day.until < midnight:
+            return
+        days.append(_Day(midnight, midnight, is_split, day.devices))
 
 
 def _through_gap(latest: DailyUsageStatus, sample: ModelSample) -> Sums:
@@ -113,14 +178,26 @@ def _entries(day: _Day) -> tuple[DailyUsageEntry, ...]:
 
     The day then forgets those names too, unless they use GPUs and may yet earn a row.
     """
-    rows: dict[Account, tuple[float, float]] = {}
-    size, kept = 0, defaultdict[Account, float](float)
-    for account in sorted({*day.seconds, *day.devices}, key=lambda one: (-day.seconds.get(one, 0), one)):
+    rows: dict[Account, tuple[_Use, _Use]] = {}
+    kept: dict[Account, _Use] = {}
+    size = 0
+    for account in sorted({*day.seconds, *day.devices}, key=lambda one: (-day.seconds.get(one, _NO_USE).whole, one)):
+        seconds, devices = day.seconds.get(account, _NO_USE), day.devices.get(account, _NO_USE)
         row = account if size < MOST_DAY_BYTES * 3 // 4 else (account[0], OTHERS, account[2])
-        if row not in rows and (size := size + entry_bytes(row)) > MOST_DAY_BYTES:
+        more = BORROWED_BYTES if seconds.borrowed or devices.borrowed or row != account else 0
+        if row not in rows and (size := size + entry_bytes(row) + more) > MOST_DAY_BYTES:
             row = OTHERS, OTHERS, OTHERS
-        seconds, devices = rows.get(row, (0.0, 0.0))
-        rows[row] = seconds + day.seconds.get(account, 0.0), devices + day.devices.get(account, 0.0)
-        kept[account if account in day.devices else row] += day.seconds.get(account, 0.0)
+        before = rows.get(row, (_NO_USE, _NO_USE))
+        rows[row] = before[0].plus(seconds), before[1].plus(devices)
+        name = account if account in day.devices else row
+        kept[name] = kept.get(name, _NO_USE).plus(seconds)
     day.seconds = kept
-    return tuple(DailyUsageEntry(*row, round(seconds, 6), devices) for row, (seconds, devices) in sorted(rows.items()))
+    return tuple(_entry(row, *uses) for row, uses in sorted(rows.items()))
+
+
+def _entry(account: Account, seconds: _Use, devices: _Use) -> DailyUsageEntry:
+    whole = *account, round(seconds.whole, 6), devices.whole
+    # Only the default itself is left out of the JSON, and no other 0.0.
+    if seconds.borrowed or devices.borrowed:
+        return DailyUsageEntry(*whole, round(seconds.borrowed, 6), devices.borrowed)
+    return DailyUsageEntry(*whole)

@@ -16,7 +16,11 @@ def day(number, *rows, record="default", **status):
     entries = [{"queue": q, "namespace": n, "model": m, "deviceSeconds": 3600 * hours} for q, n, m, hours in rows]
     times = {"since": f"2026-03-{number:02}T00:00:00Z", "until": f"2026-03-{number + 1:02}T00:00:00Z"}
     named = {"kind": "DailyUsage", "metadata": {"name": f"{record}.2026-03-{number:02}"}}
-    return {"apiVersion": "dra-scheduler.dev/v1alpha1", **named, "status": {**times, "entries": entries, **status}}
+    return {
+        "apiVersion": "dra-scheduler.dev/v1alpha1",
+        **named,
+        "status": {**times, "entries": entries, "isSplit": True, **status},
+    }
 
 
 QUEUE = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue"}
@@ -56,6 +60,25 @@ def test_all_formats_have_the_selected_hours(words, hours):
     assert f"{sum(hours)}.000 GPU hours" in usage(f"{words} -o table").out
 
 
+def test_borrowed_hours_are_unknown_in_a_row_with_a_day_that_was_stored_without_them():
+    split = day(2, ("a", "x", "L4", 2), ("b", "x", "L4", 4), ("c", "x", "L4", 1))
+    split["status"]["entries"][1]["borrowedSeconds"] = 5400
+    objects = [day(1, ("a", "x", "L4", 1)), split]
+    del objects[0]["status"]["isSplit"]
+
+    records, lines, table = (usage(f"--by queue -o {form}", objects) for form in ("json", "csv", "table"))
+
+    assert [(one["gpuHours"], one["borrowedGpuHours"]) for one in json.loads(records.out)] == [
+        (3, None),
+        (4, 1.5),
+        (1, 0),
+    ]
+    assert lines.out.split()[:2] == ["queue,gpuHours,since,until,borrowedGpuHours", "a,3,2026-02-24,2026-03-02,"]
+    assert "borrowed was not recorded on 2026-03-01." in lines.err
+    assert ("a 3.000 - b 4.000 1.500" in " ".join(table.out.split()), "of which" in table.out) == (True, False)
+    assert "of which 1.500 were borrowed" in usage("--since 1d -o table", objects).out
+
+
 def test_a_bill_without_any_gpu_says_which_devices_count(tmp_path):
     (table := tmp_path / "jobs.csv").write_text("name,submit,duration,gpus\na,2026-03-01T00:00:00Z,1h,0\n")
 
@@ -92,7 +115,7 @@ def test_a_bill_says_that_steps_may_count_twice(tmp_path):
 def test_a_complete_period_has_no_note_and_no_name_becomes_a_formula():
     ended = usage("--since 1d -o csv", [day(1, ("=1", "n", "@m", 1))])
 
-    assert (ended.out.split()[1], ended.err) == ("'=1,n,'@m,1,2026-03-01,2026-03-01", "")
+    assert (ended.out.split()[1], ended.err) == ("'=1,n,'@m,1,2026-03-01,2026-03-01,0", "")
 
 
 @pytest.mark.parametrize(

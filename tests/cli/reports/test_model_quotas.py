@@ -12,6 +12,7 @@ from dra_cases.web_sites import site_of_objects
 from dra_operator.roles.scheduler.writers.queue_views import QueueViewSampler
 from dra_reports.listings.queue_states import viewed_queues
 from dra_reports.listings.queue_tables import viewed_table
+from dra_reports.status.borrowed_gpus import gpus_in_use
 from dra_reports.status.queue_positions import find_positions
 from dra_reports.status.queue_views import namespace_lines
 from dra_scheduling.basics.times import time_of
@@ -96,3 +97,25 @@ def test_cpu_and_memory_have_a_row_where_they_are_bounded(resources, form, shown
     table = dra("queues", "a", "-f", "-", "-o", form, text=as_list(manifests(**resources))).out
 
     assert re.findall(r"(?m)^ +(cpu|memory) ", table) == shown
+
+
+@pytest.mark.parametrize(
+    ("quotas", "parts"),
+    [
+        ({"h100": 4, "l4": 4}, {}),
+        ({"h100": 1, "l4": 40}, {"h100": 0.75}),
+        ({"h100": 4, "l4": 1}, {"l4": 0.5}),
+        ({"h100": 4, "gpu": 5}, {"l4": 0.5}),
+        ({"h100": 1, "gpu": 1}, {"h100": 0.75, "l4": 1}),
+    ],
+)
+def test_the_bill_takes_for_borrowed_what_is_above_the_quota_of_its_model_or_else_of_gpu(quotas, parts):
+    found = manifests(gpu={"quota": quotas.get("gpu", 0)})
+    by_name = {one["metadata"]["name"]: one for one in found}
+    by_name["job"]["spec"]["nodeName"] = "small"
+    models = by_name["a"]["spec"]["deviceResources"]
+    models[:] = [one | {"quota": quotas.get(one["name"], 0)} for one in models]
+
+    sample = gpus_in_use(site_of_objects([read(one) for one in found]).snapshot.cluster)
+
+    assert sample.borrowed_parts == {("a", model): part for model, part in parts.items()}

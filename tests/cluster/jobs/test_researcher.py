@@ -111,12 +111,27 @@ def test_commands_give_queue_place_start_and_risk_after_one_short_line(site, res
     assert "that needs the role view there" in researcher.dra("explain job asr -n default").err
     assert "without -A" in researcher.dra("jobs -A").err
     assert "it needs 3 gpu, but queue lab has a quota of 2" in researcher.reads("explain job firm")
-    assert "Runs in queue lab; borrows, and may be evicted" in researcher.reads("explain job train")
+    # No kubelet starts its pods here, so after a while it only "is bound".
+    assert re.search("(Runs|Is bound) in queue lab; borrows, and may be evicted", researcher.reads("explain job train"))
 
-    for words in ("jobs", "queues", "gangs", "explain job next", "usage", "queues --usage", "devices", "nodeclaims"):
+    (hours,) = wait_until(lambda: json.loads(researcher.dra("usage").out), "the hours")
+    assert (hours["queue"], hours["namespace"]) == ("lab", site.namespace)
+    assert 0 < hours["borrowedGpuHours"] < hours["gpuHours"]
+    assert [researcher.dra(f"usage {words}").code for words in ("lab", "-n default", "-A")] == [0, 2, 2]
+
+    for words in (
+        "jobs",
+        "queues",
+        "gangs",
+        "explain job next",
+        "usage -o table",
+        "queues --usage",
+        "devices",
+        "nodeclaims",
+    ):
         (line,) = researcher.dra(words).err.splitlines()
         assert (words, len(line) < 160) == (words, True)
-        assert ("dra-queue-reader" in line) == ("usage" in words)
+        assert ("dra-queue-reader" in line) == (words == "queues --usage")
     assert researcher.dra("claims").err == researcher.dra("jobs").err
     assert researcher.dra(f"claims -n {site.namespace}").err == ""
     assert [one["check"] for one in json.loads(researcher.dra("doctor").out)] == ["rights"]
@@ -185,6 +200,7 @@ def test_every_page_that_is_linked_opens_and_has_the_same_answers(site, research
     assert [
         path for path in ("", "queues", "queues/lab") if "lab borrows gpu 4 2 4 unlimited 2" not in texts[path]
     ] == []
+    assert "GPU hours by day" in texts["queues"]
     assert [path for path, text in texts.items() if "default-queue" in text or "`dra explain`" in text] == []
 
 

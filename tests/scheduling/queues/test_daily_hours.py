@@ -9,10 +9,10 @@ from dra_cases.gpu_clusters import cluster_of, objects
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.device_usage import DailyUsage, DailyUsageStatus
+from dra_scheduling.model.crds.device_usage import DailyUsage, DailyUsageEntry, DailyUsageStatus
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.queues.daily_hours import MOST_DAY_BYTES, DailyMeter, ModelSample
+from dra_scheduling.queues.daily_hours import DAY, MOST_DAY_BYTES, DailyMeter, ModelSample
 from dra_scheduling.queues.device_hours import OTHERS
 from dra_scheduling.wire import key_of, read, write
 
@@ -60,7 +60,7 @@ def test_a_name_follows_late_labels_and_the_models_of_queues_which_may_overlap(b
 
     for one in sorted(objects(world), key=lambda one: not isinstance(one, Pod)):
         cluster.remove(type(one), key_of(one))
-    assert cluster.charges.models_in_use() == ({}, {})
+    assert cluster.charges.models_in_use() == ModelSample({}, {})
 
 
 @pytest.mark.parametrize(
@@ -108,3 +108,17 @@ def test_a_full_day_keeps_the_sum_of_each_queue_when_its_namespaces_have_gone():
         assert any(one.namespace == OTHERS for one in day.entries)
         assert sum(one.device_seconds for one in day.entries) == 3000 * 12
         assert sum(one.device_seconds for one in day.entries if one.queue == "team-7") == 300 * 12
+
+
+def test_a_day_that_was_begun_without_the_split_keeps_its_hours_and_the_next_day_has_it():
+    used = sample({("q", "n", "a"): 4})._replace(borrowed_parts={("q", "a"): 0.5})
+    old = DailyUsageStatus(time_of(0), time_of(1000), (DailyUsageEntry("q", "n", "a", 4000, 4),))
+    meter = DailyMeter(old, used, 1010)
+    meter.sample(used, DAY + 100)
+
+    first, _ = meter.oldest()
+    meter.drop_oldest()
+    second, _ = DailyMeter(meter.oldest()[0], used, DAY + 200).oldest()
+
+    assert (first.is_split, first.entries[0].device_seconds) == (False, 4 * DAY)
+    assert (second.is_split, second.entries) == (True, (DailyUsageEntry("q", "n", "a", 800, 4, 400, 2),))

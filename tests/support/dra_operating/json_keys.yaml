@@ -96,10 +96,11 @@ dra maintenance:
 dra usage:
   intro: It prints a list, with an entry for each row.
   from: [commands.usage.flags:COLUMNS, commands.usage.flags:JOB_COLUMNS]
-  computed: [gpuHours, since, until]
+  computed: [gpuHours, since, until, borrowedGpuHours]
   keys:
     queue, namespace, model, day, user, job: Those that you chose with `--by`.
     gpuHours: Their GPU hours.
+    borrowedGpuHours: Those among them that were above the queue's quota, or null if that was not recorded on one of the days. Not with `--jobs`.
     since, until: The first and the last day that you asked for.
 
 dra idle:

@@ -26,7 +26,8 @@ spec:
         openAPIV3Schema:
           description: >-
             The queues of one namespace and the positions of its waiting jobs, for users who may read nothing else. The
-            scheduler of each shard keeps one wherever jobs wait or use devices. No decision depends on it.
+            scheduler of each shard keeps one wherever jobs wait, use devices or have lately used GPUs. No decision
+            depends on it.
           type: object
           properties:
             apiVersion: {type: string}
@@ -73,6 +74,67 @@ spec:
                             name:
                               description: The name of the pod or group.
                               type: string
+                hours:
+                  description: >-
+                    The namespace's part of the DailyUsages of today and the 62 days before. It is not rewritten while
+                    the same GPUs stay in use, so count on with the devices of the last day.
+                  type: object
+                  properties:
+                    since:
+                      description: The time from which it has all days with hours.
+                      type: string
+                      format: date-time
+                    days:
+                      description: The days, in order.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: object
+                        properties:
+                          since:
+                            description: When counting began.
+                            type: string
+                            format: date-time
+                          until:
+                            description: The time up to which is counted.
+                            type: string
+                            format: date-time
+                          gapSeconds:
+                            description: The time of long gaps in counting. Only pods that ran through a gap count for it.
+                            type: integer
+                            minimum: 0
+                          isSplit:
+                            description: Whether the borrowed time is known for the whole day.
+                            type: boolean
+                          entries:
+                            description: The totals by queue and model.
+                            type: array
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: object
+                              properties:
+                                queue:
+                                  description: The queue that was charged.
+                                  type: string
+                                model:
+                                  description: The GPU model.
+                                  type: string
+                                deviceSeconds:
+                                  description: GPUs times seconds, between since and until.
+                                  type: number
+                                  minimum: 0
+                                devices:
+                                  description: The GPUs in use at the time until.
+                                  type: number
+                                  minimum: 0
+                                borrowedSeconds:
+                                  description: The part of deviceSeconds that was above the queue's quota.
+                                  type: number
+                                  minimum: 0
+                                borrowedDevices:
+                                  description: The part of devices that was above the queue's quota.
+                                  type: number
+                                  minimum: 0
                 gpuResources:
                   description: The extended resources that count as GPUs only by the DeviceClass that serves them.
                   type: array

@@ -65,7 +65,8 @@ USAGE = Command(
     name="usage",
     summary="show the GPU hours of a period, by queue, namespace, model or day",
     description="Sums up the GPU hours of whole days (UTC). The scheduler keeps 400 days (DRA_USAGE_DAYS).\n"
-    "A row leaves out child queues, so rows can be added up.",
+    "A row leaves out child queues, so rows can be added up. BORROWED is the part above the queue's quota.\n"
+    "With rights in one namespace, you get its hours of the last 62 days.",
     examples=(
         ("today and the six days before", "dra usage --since 7d"),
         ("a month, for a spreadsheet", "dra usage --since 2026-03-01 --until 2026-03-31 --by queue,model -o csv"),

@@ -14,16 +14,18 @@ from dra_cli.simulation.job_tables.csv_and_sacct import names_mig, part_named
 from dra_cli.simulation.job_tables.holdings import GpuHolding, HoldingDoubt
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobHolding, JobRow, JobTable, ReplayNote
-from dra_cli.sources.snapshots import snapshots
+from dra_cli.sources.snapshots import CommandSnapshot, HiddenHoursError, ReadScope, snapshots
 from dra_cli.terminal.label_selectors import parse_selector
 from dra_cli.terminal.output import chosen_format, emit, write_csv
 from dra_reports.listings.device_usage import UsagePeriod, hours_of, subtree_filter, today_of
+from dra_reports.status.namespace_hours import VIEWED_DAYS
 from dra_reports.text.blocks import Table, some_of
 from dra_reports.text.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.models_in_use import UNKNOWN
-from dra_scheduling.model.crds.device_usage import DailyUsage
+from dra_scheduling.model.crds.device_usage import DailyUsage, DailyUsageEntry
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
+from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.daily_hours import DAY, date_of
 
@@ -33,6 +35,10 @@ NOT_COUNTED = (
     "default before 0.21.0. `dra doctor` checks the scheduler and its CRDs, "
     "and `dra queues --usage` has the total so far"
 )
+_NO_OWN_HOURS = (
+    "No GPU hours are published for namespace {}: it has used none in the last {} days, or they are not counted."
+)
+_UNSPLIT = "How many hours were borrowed was not recorded on {}."
 _OTHER_MAKES = "By default only the known accelerators are GPUs. To count others from now on, give {}."
 _ASKED = "Each job counts with all its GPUs for its whole run time."
 _HELD = "Each pod counts while it had its GPUs, and a fraction as its part."
@@ -56,6 +62,8 @@ class _Bill(NamedTuple):
     last: date
     hours: dict[tuple[str, ...], float]
     notes: list[str]
+    borrowed: dict[tuple[str, ...], float] | None = None
+    """Of the `hours`, where that is known. A table of jobs knows no quotas."""
 
 
 def _days(arguments: argparse.Namespace, today: date) -> tuple[date, date]:
@@ -152,44 +160,77 @@ def _doubts(held: Sequence[JobHolding]) -> Iterator[str]:
         yield f"Nothing was recorded {some_of(times)}. Pods that came and went meanwhile are missing."
 
 
+def _snapshot_of_days(arguments: argparse.Namespace) -> CommandSnapshot:
+    """Return the DailyUsages, or for a user who may not read them the QueueViews."""
+    try:
+        return next(snapshots(arguments, (DailyUsage, Queue) if arguments.name else (DailyUsage,)))
+    except HiddenHoursError:
+        snapshot = next(snapshots(arguments, (QueueView,), scope=ReadScope.NAMESPACE))
+        snapshot.unseen |= {DailyUsage}
+        return snapshot
+
+
 def _of_days(arguments: argparse.Namespace) -> _Bill:
-    snapshot = next(snapshots(arguments, (DailyUsage, Queue) if arguments.name else (DailyUsage,)))
+    snapshot = _snapshot_of_days(arguments)
     raise_if_any(snapshot.problems)
     # Before the days are checked: a backup without records may have no time at all.
-    today = today_of(snapshot)
-    if not UsagePeriod(snapshot, today, today).records:
+    today, is_own = today_of(snapshot), DailyUsage in snapshot.unseen
+    if not (is_own or UsagePeriod(snapshot, today, today).records):
         raise UnusableInputError(InputProblem(snapshot.source, "", "", NOT_COUNTED))
     first, last = _days(arguments, today)
     period = UsagePeriod(snapshot, first, last)
-    is_wanted = subtree_filter(
-        snapshot,
-        snapshot.arguments.name,
-        (one.queue for day in snapshot.of(DailyUsage) for one in day.status.entries),
-    )
-    hours = period.hours(
-        arguments.by, lambda one: arguments.namespace in {None, one.namespace} and is_wanted(one.queue)
-    )
+    if not period.records:
+        return _Bill(first, last, {}, [_NO_OWN_HOURS.format(snapshot.namespace, VIEWED_DAYS)], {})
+    queues = {one.queue for days in period.records.values() for day in days.values() for one in day.entries}
+    is_below = subtree_filter(snapshot, snapshot.arguments.name, queues)
+
+    def is_wanted(entry: DailyUsageEntry) -> bool:
+        return arguments.namespace in {None, entry.namespace} and is_below(entry.queue)
+
+    hours, borrowed = period.hours(arguments.by, is_wanted), period.borrowed_hours(arguments.by, is_wanted)
     notes = list(period.notes())
-    if not any(day.status.entries for day in snapshot.of(DailyUsage)):
+    if hours.keys() - borrowed.keys():
+        notes.append(_UNSPLIT.format(some_of(period.unsplit_days())))
+    if not queues:
         notes.append(_OTHER_MAKES.format("the scheduler their DeviceClass in DRA_GPU (--gpu)"))
-    return _Bill(first, last, hours, notes)
+    return _Bill(first, last, hours, notes, borrowed)
+
+
+def _table(bill: _Bill, by: Sequence[str]) -> tuple[Table, str]:
+    """Return the rows and their total. Borrowed hours have a column if any are known, and a total if all are."""
+    borrowed = {names: one for names, one in (bill.borrowed or {}).items() if names in bill.hours}
+    headers = (*map(str.upper, by), "GPU HOURS", "BORROWED")
+    rows = [
+        (*names, f"{one:.3f}", f"{borrowed[names]:.3f}" if names in borrowed else "-")
+        for names, one in bill.hours.items()
+    ]
+    width = len(headers) if borrowed else -1
+    total = f"{sum(bill.hours.values()):,.3f} GPU hours from {bill.first} through {bill.last} (UTC)"
+    if borrowed and len(borrowed) == len(rows):
+        total += f", of which {sum(borrowed.values()):,.3f} were borrowed"
+    return Table(headers=headers[:width], rows=tuple(one[:width] for one in rows)), f"{total}."
 
 
 def run_period(arguments: argparse.Namespace) -> int:
     """Print the GPU hours of the period. Raises `UnusableInputError`, also if nothing was ever counted."""
-    first, last, hours, notes = (_of_jobs if arguments.jobs else _of_days)(arguments)
-    columns = (*arguments.by, "gpuHours", "since", "until")
-    rows: list[tuple[str | float, ...]] = [(*names, one, str(first), str(last)) for names, one in hours.items()]
+    first, last, hours, notes, borrowed = bill = (_of_jobs if arguments.jobs else _of_days)(arguments)
+    columns = (*arguments.by, "gpuHours", "since", "until", *(() if borrowed is None else ("borrowedGpuHours",)))
+    rows: list[tuple[str | float | None, ...]] = [
+        (*names, one, str(first), str(last), *(() if borrowed is None else (borrowed.get(names),)))
+        for names, one in hours.items()
+    ]
     form = chosen_format(arguments.output, sys.stdout)
     if form == "csv":
         # Of jobs the model comes last: scripts know the places of the other columns.
         order = sorted(range(len(columns)), key=lambda at: bool(arguments.jobs) and columns[at] == "model")
         write_csv([columns[at] for at in order], ([row[at] for at in order] for row in rows), sys.stdout)
     else:
-        shown = tuple((*names, f"{one:.3f}") for names, one in hours.items())
-        table = Table(headers=(*map(str.upper, arguments.by), "GPU HOURS"), rows=shown)
-        total = f"{sum(hours.values()):,.3f} GPU hours from {first} through {last} (UTC)."
-        emit([dict(zip(columns, row, strict=True)) for row in rows], [table, total, *notes], form, sys.stdout)
+        emit(
+            [dict(zip(columns, row, strict=True)) for row in rows],
+            [*_table(bill, arguments.by), *notes],
+            form,
+            sys.stdout,
+        )
     if form not in {"table", "wide"}:
         sys.stderr.writelines(f"{one}\n" for one in notes)
     return DONE

@@ -54,6 +54,9 @@ class DailyUsageEntry(Value, frozen=True):
     model: str = ""
     device_seconds: float = 0.0
     devices: float = 0.0
+    borrowed_seconds: float = 0.0
+    borrowed_devices: float = 0.0
+    """The parts of the two that were above the queue's quota."""
 
 
 class DailyUsageStatus(Value, frozen=True):
@@ -63,6 +66,8 @@ class DailyUsageStatus(Value, frozen=True):
     until: str = ""
     entries: tuple[DailyUsageEntry, ...] = ()
     gap_seconds: int = 0
+    is_split: bool = False
+    """Whether the borrowed time is known for all of the day."""
 
 
 class DailyUsage(ClusterScopedObject, frozen=True):

@@ -1,6 +1,7 @@
 """What the users of one namespace may know of their queues, and cannot work out from the objects that they may read."""
 
 from dra_scheduling.model.base import NamespacedObject, Value
+from dra_scheduling.model.crds.device_usage import DailyUsageStatus
 
 
 class ViewedResource(Value, frozen=True, kw_only=True):
@@ -78,6 +79,13 @@ class ViewedMaintenance(Value, frozen=True, kw_only=True):
     jobs: tuple[ViewedName, ...] = ()
 
 
+class ViewedHours(Value, frozen=True):
+    """The namespace's entries of the DailyUsages `since` a time. Days without any are left out, except for the last."""
+
+    since: str = ""
+    days: tuple[DailyUsageStatus, ...] = ()
+
+
 class QueueViewStatus(Value, frozen=True, kw_only=True):
     """Without Queues in the cluster, all jobs wait in one queue without a name."""
 
@@ -86,6 +94,7 @@ class QueueViewStatus(Value, frozen=True, kw_only=True):
     maintenance: tuple[ViewedMaintenance, ...] = ()
     gpu_resources: tuple[str, ...] = ()
     """The extended resources that count as GPUs only by the DeviceClass that serves them."""
+    hours: ViewedHours | None = None
     settings: str = ""
     """The text that the scheduler publishes on its DeviceUsage."""
 

@@ -23,10 +23,12 @@ from dra_operator.roles.scheduler.writers.holds import LAST_SECONDS
 from dra_operator.watch.freshness import list_metadata
 from dra_operator.watch.workqueue import WorkQueue
 from dra_operator.watch.writer import Writer
+from dra_reports.status.namespace_hours import VIEWED_DAYS, PastDays
 from dra_scheduling.basics.mappings import in_both
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.device_usage import DailyUsage, DailyUsageStatus
+from dra_scheduling.model.crds.queue_views import ViewedHours
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.queues.daily_hours import DAY, LONG_GAP_SECONDS, DailyMeter, ModelSample, date_of, record_and_date
 from dra_scheduling.wire import read_as, write
@@ -49,6 +51,7 @@ class DailyUsageWriter(Writer):
         self._throughout = ModelSample({}, {})
         """What was in use in all samples that no meter has counted. Only that can have run through the gap."""
         self._meter: DailyMeter | None = None
+        self._past: PastDays | None = None
         self._written = DailyUsageStatus()
         self._due = self._last_use = 0.0
         self._pruned_before = ""
@@ -76,6 +79,19 @@ class DailyUsageWriter(Writer):
             self._due = now + seconds_between_writes(len(self._written.entries))
             self._outdated.add(self._record)
 
+    @property
+    def knows_hours(self) -> bool:
+        """Whether the next two answers are complete. A new leader first has to read the stored days."""
+        return not self._days or (self._meter is not None and self._past is not None)
+
+    def namespaces(self) -> set[str]:
+        """Return those that have hours in the last days."""
+        return self._past.namespaces() | self._meter.namespaces() if self._past and self._meter else set()
+
+    def hours_of(self, namespace: str) -> ViewedHours | None:
+        """Return a namespace's last days, as of the last sample."""
+        return self._past.hours_of(namespace, self._meter.days_of(namespace)) if self._past and self._meter else None
+
     def on_leadership(self, *, has_taken_over: bool) -> None:
         """Forget the totals, since another replica may add to them."""
         if not has_taken_over:
@@ -89,7 +105,7 @@ class DailyUsageWriter(Writer):
         return True
 
     def _forget(self) -> None:
-        self._term += 1
+        self._term, self._past = self._term + 1, None
         self._sample, self._meter, self._written, self._due = None, None, DailyUsageStatus(), 0.0
 
     def _is_in(self, term: int) -> bool:
@@ -135,6 +151,19 @@ class DailyUsageWriter(Writer):
                 for date in [one for one in await self._dates() if one < first]:
                     await delete_if_there(self._api, self._path(date))
                 self._pruned_before = first
+            await self._keep_past(date_of(now - min(self._days, VIEWED_DAYS) * DAY), term)
+
+    async def _keep_past(self, first: str, term: int) -> None:
+        """Have the days from the `first` on that the meter no longer has. They are read once in a term."""
+        if self._past is None and self._is_in(term):
+            past, today = PastDays(), date_of(seconds_of(self._written.since))
+            for date in sorted(await self._dates()):
+                if first <= date < today and (day := (await self._get(date)).status).since:
+                    past.add(day)
+            if term == self._term:
+                self._past = past
+        if self._past is not None:
+            self._past.drop_before(first)
 
     async def _is_ahead(self, now: float) -> bool:
         """Whether the server denies that much time has passed since the last write. A dry run shows its clock."""
@@ -170,6 +199,8 @@ class DailyUsageWriter(Writer):
             if not is_over:
                 break
             meter.drop_oldest()
+            if self._past is not None:
+                self._past.add(status)
         if term == self._term:
             self._written = status
 

@@ -17,8 +17,10 @@ from dra_operator.concurrency import run_all
 from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.roles.scheduler.samplers.queues import SECONDS_PER_READ
+from dra_operator.roles.scheduler.writers.daily_usage import DailyUsageWriter
 from dra_operator.watch.workqueue import WorkQueue
 from dra_operator.watch.writer import Writer
+from dra_reports.status.namespace_hours import are_hours_outdated
 from dra_reports.status.queue_views import NamespaceLine, gpu_resources, viewed_queue
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE
@@ -32,11 +34,14 @@ REWRITE_SECONDS, SECONDS_PER_JOB = 5.0, 0.03
 """Between two writes of one view: longer for a large one, since each write is a whole copy in etcd."""
 TAKEOVER_SECONDS = 20.0
 """So long the views of the last leader stay, while this one finds out who waits."""
-WRITE_PAUSE = 0.2
+WRITE_PAUSE, REVIEW_PAUSE = 0.2, 0.01
 REFUSED_SECONDS = 60.0
+HOURS_SECONDS = 300.0
+"""GPU hours go along with every write. For their own sake, a view is written at most so often."""
 Views = Mapping[str, QueueViewStatus]
 """By namespace."""
 
+_EMPTY = QueueViewStatus()
 _log = log("views")
 
 
@@ -83,8 +88,12 @@ class QueueViewSampler:
 class QueueViewWriter(Writer):
     """The leader's writer of the views with the name `record`. Without the CRD or the rights it warns once."""
 
-    def __init__(self, api: Api, *, may_write: Callable[[], bool], record: str) -> None:
-        self._api, self._may_write, self._record = api, may_write, record
+    def __init__(self, api: Api, *, may_write: Callable[[], bool], record: str, days: DailyUsageWriter) -> None:
+        self._api, self._may_write, self._record, self._days = api, may_write, record, days
+        self._reviewed: set[str] = set()
+        """The namespaces whose hours are due to be compared."""
+        self._gone: set[str] = set()
+        """Those that have hours, but take no view."""
         self._wanted: Views | None = None
         self._stored: dict[str, QueueView] | None = None
         self._not_before: dict[str, float] = {}
@@ -93,7 +102,7 @@ class QueueViewWriter(Writer):
 
     async def run(self) -> None:
         """Write until cancelled."""
-        await run_all((self._lists.work(self._list), self._outdated.work(self._write)))
+        await run_all((self._lists.work(self._list), self._outdated.work(self._write), self._review_hours()))
 
     def on_leadership(self, *, has_taken_over: bool) -> None:
         """Read anew what is stored, since another replica may have written."""
@@ -102,15 +111,26 @@ class QueueViewWriter(Writer):
             self._lists.add(self._record)
 
     def submit(self, views: Views) -> None:
-        """Take the views of all namespaces. Any other is deleted."""
+        """Take the views of all namespaces. Any other keeps only its hours, or is deleted."""
         self._wanted = views
+        self._gone -= views.keys()
         if (stored := self._stored) is None:
             return
         now = monotonic()
         self._not_before = {name: time for name, time in self._not_before.items() if time > now}
         for name in sorted({*views, *stored}):
-            if views.get(name) != (stored[name].status if name in stored else None):
+            if views.get(name, _EMPTY) != _without_hours(stored.get(name)):
                 self._outdated.add_in(name, self._not_before.get(name, now) - now)
+
+    async def _review_hours(self) -> None:
+        while True:
+            await asyncio.sleep(HOURS_SECONDS)
+            if self._stored is not None and self._days.knows_hours:
+                for name in sorted({*self._stored, *self._days.namespaces()} - self._gone):
+                    self._reviewed.add(name)
+                    self._outdated.add_in(name, self._not_before.get(name, 0.0) - monotonic())
+                    # A thousand comparisons in a row would hold up the event loop.
+                    await asyncio.sleep(REVIEW_PAUSE)
 
     async def _list(self, record: str) -> None:
         if not self._may_write():
@@ -135,22 +155,31 @@ class QueueViewWriter(Writer):
         stored = self._stored
         if stored is None or self._wanted is None or not self._may_write():
             return
-        wanted, known = self._wanted.get(namespace), stored.get(namespace)
-        if wanted == (known and known.status):
+        rest, known = self._wanted.get(namespace, _EMPTY), stored.get(namespace)
+        shown = known.status.hours if known else None
+        hours = self._days.hours_of(namespace) if self._days.knows_hours else shown
+        if rest == _without_hours(known) and not (namespace in self._reviewed and are_hours_outdated(shown, hours)):
+            self._reviewed.discard(namespace)
             return
-        seconds = max(REWRITE_SECONDS, SECONDS_PER_JOB * len(wanted.jobs if wanted else ()))
+        wanted, seconds = replace(rest, hours=hours), max(REWRITE_SECONDS, SECONDS_PER_JOB * len(rest.jobs))
         self._not_before[namespace] = monotonic() + seconds
         path = QUEUE_VIEWS.object_path(ObjectKey(namespace, self._record))
         try:
-            if wanted is None:
+            if wanted == _EMPTY:
                 await delete_if_there(self._api, path)
-                del stored[namespace]
+                stored.pop(namespace, None)
             else:
                 meta = known.metadata if known else ObjectMeta(name=self._record, namespace=namespace)
                 method, target = ("PUT", path) if known else ("POST", QUEUE_VIEWS.collection_path(namespace))
                 answer = await self._api.request(method, target, write(QueueView(meta, wanted)))
                 stored[namespace] = QueueView(decoded(QueueView, answer, method).metadata, wanted)
-        except ConflictError, MissingError:
+        except ApiError as error:
+            if rest == _EMPTY and not known and error.code in {HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND}:
+                # Its hours have outlived the namespace.
+                self._gone.add(namespace)
+                return
+            if not isinstance(error, ConflictError | MissingError):
+                raise
             # An answer was lost, or somebody else has written or deleted it.
             stored.pop(namespace, None)
             if answer := await get_or_none(self._api, path) or {}:
@@ -158,5 +187,10 @@ class QueueViewWriter(Writer):
             raise
         finally:
             await asyncio.sleep(WRITE_PAUSE)
-        if self._wanted.get(namespace) != wanted:
+        self._reviewed.discard(namespace)
+        if self._wanted.get(namespace, _EMPTY) != rest:
             self._outdated.add_in(namespace, seconds)
+
+
+def _without_hours(view: QueueView | None) -> QueueViewStatus:
+    return replace(view.status, hours=None) if view else _EMPTY

@@ -12,6 +12,7 @@ from dra_cases.gpu_clusters import cluster_of
 from dra_kube.errors import ApiError, UnclearError
 from dra_operating.loop import on_virtual_clock, running
 from dra_operator.roles.scheduler.samplers.queue_positions import FIRST_SECONDS, ROUND_SECONDS, QueuePositionSampler
+from dra_operator.roles.scheduler.writers.daily_usage import DailyUsageWriter
 from dra_operator.roles.scheduler.writers.queue_views import REFUSED_SECONDS, QueueViewSampler, QueueViewWriter
 from dra_reports.status.queue_views import MOST_JOBS, NamespaceLine, is_line_outdated
 from dra_scheduling.basics.times import time_of
@@ -94,7 +95,8 @@ def test_ten_thousand_waiting_jobs_make_one_view_of_bounded_size() -> None:
 
 
 def leader(api: MemoryApi) -> QueueViewWriter:
-    writer = QueueViewWriter(api, may_write=lambda: True, record="default")
+    days = DailyUsageWriter(api, days=0, may_write=lambda: True, record="default")
+    writer = QueueViewWriter(api, may_write=lambda: True, record="default", days=days)
     writer.on_leadership(has_taken_over=True)
     return writer
 
