@@ -193,6 +193,18 @@ def test_beside_a_request_for_a_gpu_the_annotations_of_a_guest_ask_for_no_fracti
         assert "resourceClaims" in trial_pod(api, namespace, given)["spec"]
 
 
+def test_with_all_devices_a_pod_with_a_fraction_and_a_queue_gets_its_claim(api, namespace):
+    given = {"metadata": {"annotations": {"gpu-fraction": "0.25"}, "labels": {"kai.scheduler/queue": "q"}}}
+    label(api, namespace, "true")
+    with fraction_policies(api), policy_with(api, namespace, {"allDevices": True}):
+        spec = trial_pod(api, "default", given)["spec"]
+
+    assert (spec["schedulerName"], [one["name"] for one in spec["resourceClaims"]]) == (
+        "dra-scheduler",
+        ["gpu-fraction"],
+    )
+
+
 NIC = {"spec": {"resourceClaims": [{"name": "nic", "resourceClaimTemplateName": "nic"}]}}
 
 
