@@ -6,10 +6,17 @@ import yaml
 from dra_builders.karpenter import GPU, STUCK, their_claim
 from dra_builders.worlds import manifests
 from dra_cases.command import dra
-from dra_cli.commands.doctor.stranded_checks import failing_types, overdue_binds, overdue_nodeclaims, overdue_starts
+from dra_cli.commands.doctor.stranded_checks import (
+    failing_types,
+    overdue_binds,
+    overdue_nodeclaims,
+    overdue_starts,
+    unreleased_claims,
+)
 from dra_operator.settings import Settings
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.inventory.replacements import DISRUPTION
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.decision_annotations import OF_NO_USE, DecisionRecord
@@ -77,6 +84,29 @@ def test_doctor_names_bind_requests_that_no_binder_ends(phase, minutes, late):
     raw = {"metadata": meta, "spec": {"podName": "p", "selectedNode": "n"}, "status": {"phase": phase}}
 
     assert [one.details for one in overdue_binds([read_as(BindRequest, raw)], SETTINGS, after(minutes))] == late
+
+
+@pytest.mark.parametrize(
+    ("deleted", "users", "minutes", "late"),
+    [
+        (JOINED, [("pods", "gone")], 2, [("a/c",)]),
+        (JOINED, [], 2, [("a/c",)]),
+        (JOINED, [("pods", "gone")], 1, []),
+        (JOINED, [("pods", "gone"), ("pods", "there")], 2, []),
+        (JOINED, [("podgroups", "group")], 2, []),
+        (JOINED, None, 2, []),
+        ("", [("pods", "newer than the list")], 2, []),
+    ],
+)
+def test_doctor_names_deleted_claims_that_stay_allocated_without_a_pod(deleted, users, minutes, late):
+    reserved = [{"resource": resource, "name": "p", "uid": uid} for resource, uid in users or ()]
+    status = {} if users is None else {"allocation": {}, "reservedFor": reserved}
+    meta = {"namespace": "a", "name": "c", "deletionTimestamp": deleted}
+    pod = read_as(Pod, {"metadata": {"namespace": "a", "name": "p", "uid": "there"}, "spec": {}})
+
+    found = unreleased_claims([read_as(ResourceClaim, {"metadata": meta, "status": status}), pod], after(minutes))
+
+    assert [one.details for one in found] == late
 
 
 def test_explain_says_what_the_new_node_of_a_pod_lacks():

@@ -1,4 +1,4 @@
-"""What is stranded: pods while no scheduler runs, and NodeClaims, BindRequests and bound pods that wait too long."""
+"""What is stranded: pods while no scheduler runs, claims without pods, and what waits too long for another party."""
 
 import time
 from collections.abc import Iterable, Iterator, Sequence
@@ -15,6 +15,7 @@ from dra_reports.text.blocks import counted, some_of
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bind_faults import KEEP_FAILING
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, Failure, InstanceType
@@ -35,6 +36,8 @@ REMEDY = (
     "start the scheduler. Or uninstall it and recreate these pods, since a pod's scheduler cannot be changed: "
     "docs/start/trial.md#6-go-back"
 )
+RELEASE_SECONDS = 60.0
+"""Kubernetes deallocates a deleted claim as soon as its last pod is gone. This allows for a backlog."""
 
 
 async def check_stranded(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
@@ -70,6 +73,7 @@ async def check_waits(cluster: ExaminedCluster, installation: Installation) -> l
         *overdue_starts(cluster.objects(Pod), installation.settings_of(Role.SCHEDULER), now),
         *failing_binds(cluster.objects(Pod)),
         *pods_on_dead_nodes(cluster.objects(Node, Pod), installation.settings_of(Role.SCHEDULER)),
+        *unreleased_claims(cluster.objects(ResourceClaim, Pod), now),
     ]
 
 
@@ -146,6 +150,26 @@ def pods_on_dead_nodes(objects: Sequence[KubernetesObject], settings: Settings) 
     if names := tuple(sorted(f"{pod.key} on {pod.spec.node_name}" for pod in ours)):
         remedy = "repair the node, or delete it if its machine is gone"
         yield Diagnosis(Health.WARNING, f"the node of pod {some_of(names)} is not ready", remedy, names)
+
+
+def unreleased_claims(objects: Sequence[KubernetesObject], now: float) -> Iterator[Diagnosis]:
+    """Yield the deleted claims that keep their devices without a pod.
+
+    Kubernetes 1.34 leaves the claim of an extended resource so if it is deleted before its pod. A claim that is not
+    deleted may belong to a pod that is newer than the list of pods.
+    """
+    pods = {one.metadata.uid for one in objects if isinstance(one, Pod)}
+    deleted = (one for one in objects if isinstance(one, ResourceClaim) and one.metadata.is_deleting)
+    late = (one for one in deleted if seconds_of(one.metadata.deletion_timestamp) < now - RELEASE_SECONDS)
+    allocated = (one for one in late if one.status.allocation is not None)
+    users = ((one.key, one.status.reserved_for) for one in allocated)
+    unused = (key for key, some in users if all(one.resource == "pods" and one.uid not in pods for one in some))
+    if keys := sorted(unused):
+        names = tuple(map(str, keys))
+        message = f"deleted ResourceClaim {some_of(names)} has no pod, but keeps its devices, which count in GPU hours"
+        touch = f"kubectl annotate resourceclaim -n {keys[0].namespace} {keys[0].name} --overwrite retry={int(now)}"
+        remedy = f"have kube-controller-manager look at each again, as with `{touch}`; if it stays, read that log"
+        yield Diagnosis(Health.WARNING, message, remedy, names)
 
 
 def _overdue(awaited: WaitKind, names: tuple[str, ...]) -> Diagnosis:
