@@ -40,7 +40,7 @@ class WorkloadIndex:
     def _pods(self) -> dict[ManifestSubject, list[Pod]]:
         """The pods below each workload and group, as they are at the first question that needs them."""
         snapshot, groups = self._snapshot, self._cluster.jobs.groups
-        read = [subject_of(one) for kind in (*CONTROLLERS, CronJob) for one in snapshot.of(kind)]
+        read = [subject_of(one) for one in snapshot.objects if isinstance(one, (*CONTROLLERS, CronJob))]
         of_groups = (ManifestSubject(job.kind, key_of(group)) for job, group in groups.items())
         found: dict[ManifestSubject, list[Pod]] = {
             one: [] for one in (*self._of_files, *self._with_owners(read), *of_groups)

@@ -64,7 +64,7 @@ def _index(snapshot: Snapshot) -> WorkloadIndex:
 def _refusals(snapshot: Snapshot, pods: Sequence[Pod]) -> Iterator[JobNote]:
     refused = refused_pods(snapshot)
     for name in sorted(refused.keys() & {workload_around(snapshot, pod) for pod in pods}) if refused else ():
-        yield JobNote("Further pods are refused", f"{name.short} lacks pods, because {refused[name].text(name.kind)}")
+        yield JobNote("Further pods are refused", f"pods are missing, because {refused[name].text(name.kind)}")
 
 
 def _of_nodes(snapshot: Snapshot, pods: Sequence[Pod]) -> PodsByWindow:

@@ -145,8 +145,8 @@ def _refused(snapshot: Snapshot) -> dict[WorkloadName, MissingPods]:
         # The Event stays for an hour after its cause is gone.
         is_last_word = all(pod.metadata.creation_timestamp <= event.last_timestamp for pod in pods)
         if is_last_word and _lacks_pods(controller, pods) and (name := workload_around(snapshot, next_pod(controller))):
-            edit = "create the Job anew with other pods" if isinstance(controller, BatchJob) else "change its pods"
-            remedy = f"remove the cause, or ask an administrator to, and its controller tries again; or {edit}"
+            edit = "create the Job anew" if isinstance(controller, BatchJob) else "apply it"
+            remedy = f"have the cause removed, and Kubernetes tries again; or correct the pod template, and {edit}"
             found[name] = MissingPods(controller, PODS_REFUSED, "cannot create pods", remedy, event.message)
     return found
 
