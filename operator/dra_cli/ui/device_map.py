@@ -6,15 +6,24 @@ from itertools import groupby
 from typing import NamedTuple
 
 from dra_cli.sources.snapshots import CommandSnapshot
-from dra_cli.ui.device_filters import STATES, DeviceFilter, model_figures
+from dra_cli.ui.device_filters import DeviceFilter, model_figures
 from dra_cli.ui.map_cells import CellGrid, CellPart, cell_grid, most_parts
 from dra_cli.ui.page_contract import Paged, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_marks import QueueMarks, queue_marks_of
 from dra_reports.listings.claim_report import claim_report
-from dra_reports.listings.device_census import CORDONED, DeviceCounts, DeviceHolder, added_counts, closed_state
+from dra_reports.listings.device_census import (
+    CORDONED,
+    COUNTED_STATES,
+    FAULTY,
+    NOT_READY,
+    DeviceCounts,
+    DeviceHolder,
+    added_counts,
+    closed_state,
+)
 from dra_reports.listings.device_racks import NodeRack, natural_order, node_racks
 from dra_reports.listings.device_report import NETWORK, DevicesOfNode, device_report, node_devices
-from dra_reports.listings.fault_rows import REPAIR, node_faults
+from dra_reports.listings.fault_rows import REPAIR
 from dra_reports.listings.job_list.overruns import idleness
 from dra_reports.status.fault_messages import faulty_nodes_text
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -81,7 +90,7 @@ def devices_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
         "panels": panels,
         "paged": paged,
         "racks": request.paged(list(racks.values()), RACKS_A_PAGE, "racks"),
-        "states": STATES,
+        "states": COUNTED_STATES,
         "has_none": has_none,
         "faults": faults_note(snapshot, (node.node for _, node in placed)),
         "claims": claims.of(list(map(claim_report, claims.rows))),
@@ -114,12 +123,20 @@ def map_values(
     return {"colours": {"by": field, "mark": marks, "names": names, "passes": passes, "idle_since": idle}}
 
 
-def idle_devices(snapshot: CommandSnapshot, model: str) -> float:
-    """Return how many devices the idle jobs have, of one model or of all."""
+def idle_devices(snapshot: CommandSnapshot, wanted: DeviceFilter) -> float:
+    """Return how many of the devices that pass the filter the idle jobs have."""
     cluster, nodes = snapshot.cluster, device_report(snapshot).nodes
     names = {pod.spec.node_name for pod in filter(None, map(cluster.pod, cluster.idle_jobs.pods))}
-    entries = (one for name in names & nodes.keys() for one in nodes[name].entries if model in {"", one.model})
-    return sum(holder.amount for one in entries for holder in one.holders if _idle_since(snapshot, holder))
+    entries = (one for name in names & nodes.keys() for one in nodes[name].entries if wanted.is_of_model(one))
+    holders = (holder for one in entries for holder in one.holders if wanted.has_holder(holder))
+    return sum(one.amount for one in holders if _idle_since(snapshot, one))
+
+
+def broken_nodes(snapshot: CommandSnapshot, wanted: DeviceFilter) -> list[tuple[str, str]]:
+    """Return the dead and faulty nodes with devices that pass the filter, each with its state."""
+    nodes = (one for one in device_report(snapshot).nodes.values() if one.entries[0].closed in {NOT_READY, FAULTY})
+    found = [(one.node, one.entries[0].closed) for one in nodes if wanted.counts_on(one).broken]
+    return sorted(found, key=lambda one: natural_order(one[0]))
 
 
 def _idle_since(snapshot: CommandSnapshot, holder: DeviceHolder) -> str:
@@ -128,12 +145,6 @@ def _idle_since(snapshot: CommandSnapshot, holder: DeviceHolder) -> str:
     pods = (cluster.pod(ObjectKey(holder.namespace, name)) for name in holder.pods)
     found = [idleness(cluster, (pod,)) if pod else None for pod in pods]
     return time_of(max(one.since for one in found if one)) if found and all(found) else ""
-
-
-def why_closed(snapshot: CommandSnapshot, name: str) -> str:
-    """Return why the node of this name takes no new pods; empty if it does, or is not known."""
-    state = snapshot.cluster.nodes.get(name)
-    return "" if state is None else closed_state(state.node, snapshot.cluster.faults.nodes)
 
 
 def faults_note(snapshot: CommandSnapshot, names: Iterable[str]) -> str:
@@ -154,9 +165,8 @@ def node_notes(snapshot: CommandSnapshot, name: str) -> Iterator[tuple[str, str]
     cluster = snapshot.cluster
     if name not in cluster.nodes:
         yield from [] if Node in snapshot.unseen else [("no Node", "bad")]
-    elif closed := why_closed(snapshot, name):
+    elif closed := closed_state(cluster.nodes[name].node, cluster.faults.nodes):
         yield closed, "warn" if closed == CORDONED else "bad"
-        yield from ((one, "bad") for one in node_faults(cluster, name))
     if window := maintenance_of(snapshot, name):
         yield IN_MAINTENANCE if window.start <= seconds_of(snapshot.now) else MAINTENANCE_AHEAD, "warn"
     if any(one.reservation or one.is_whole_node for one in cluster.holds.on(name)):
@@ -186,6 +196,5 @@ def _paged(placed: Sequence[Placed], request: PageRequest) -> Paged[Placed]:
 
 def _tile(snapshot: CommandSnapshot, rack: NodeRack, node: DevicesOfNode) -> NodeTile:
     is_pool = rack is NETWORK_RACK
-    closed = why_closed(snapshot, node.entries[0].node)
-    grid = cell_grid(node.entries, CELLS_A_NODE, is_partial=snapshot.is_partial, closed=closed)
+    grid = cell_grid(node.entries, CELLS_A_NODE, is_partial=snapshot.is_partial)
     return NodeTile(node, is_pool, grid, () if is_pool else tuple(node_notes(snapshot, node.node)))

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from dra_cli.sources.snapshots import CommandSnapshot
-from dra_cli.ui.device_map import faults_note, maintenance_of, map_values, node_notes, why_closed
+from dra_cli.ui.device_map import faults_note, maintenance_of, map_values, node_notes
 from dra_cli.ui.map_cells import cell_grid, shown_state
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_reports.explain.hold_rows import what_is_held, why_it_is_held
@@ -20,6 +20,7 @@ from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.holds import CONTROLLER, Hold
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
+from dra_scheduling.model.pods import Node
 from dra_scheduling.queues.amounts import MEMORY
 
 CELLS, COLUMNS = 256, 12
@@ -79,7 +80,8 @@ def node_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     room = [(one, state.allocatable.get(one, 0), state.free.get(one, 0)) for one in (CPU, MEMORY)] if state else []
     values = {
         "name": name,
-        "node": state.node if state else None,
+        # As it is stored: scheduling sees a faulty condition as a taint.
+        "node": snapshot.by_key(Node).get(ObjectKey("", name)),
         "rack": node_racks(snapshot).get(name, NodeRack()),
         "maintenance": str(maintenance_of(snapshot, name) or ""),
         "notes": list(node_notes(snapshot, name)),
@@ -153,12 +155,10 @@ def claim_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
 def _devices(snapshot: CommandSnapshot, request: PageRequest, entries: Sequence[DeviceEntry]) -> dict[str, object]:
     """Return the values for a grid and a table of devices."""
     is_partial, summed, needs = snapshot.is_partial, node_devices("", entries), device_report(snapshot).needs
-    nodes = {one.node for one in entries}
-    closed = why_closed(snapshot, *nodes) if len(nodes) == 1 else ""
     return map_values(snapshot, [summed], lambda _: True) | {
         "devices": request.paged([(one, shown_state(one, is_partial=is_partial)) for one in entries], keys=DEVICE_KEYS),
         "counts": summed.counts,
-        "grid": cell_grid(entries, CELLS, is_partial=is_partial, columns=COLUMNS, closed=closed),
+        "grid": cell_grid(entries, CELLS, is_partial=is_partial, columns=COLUMNS),
         "needs": [needs[driver] for driver in sorted({one.driver for one in entries if one.stranded})],
     }
 

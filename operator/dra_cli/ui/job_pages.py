@@ -13,6 +13,7 @@ from dra_reports.explain.job_reports import JobReport, MemberState, job_report, 
 from dra_reports.explain.job_rows import replica_safety
 from dra_reports.explain.recorded_evictions import eviction_text, history_around, recorded_evictions
 from dra_reports.explain.request_counts import count_cells, wording_below
+from dra_reports.listings.device_report import device_report
 from dra_reports.listings.eviction_history import Eviction, EvictionHistory, recent_evictions
 from dra_reports.listings.instance_type_tables import SERVES, price_text, reasons_text
 from dra_reports.listings.job_list.eviction_risks import eviction_risk
@@ -25,6 +26,7 @@ from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.protection import class_protects
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.jobs.priority_classes import DEFAULT_CLASSES
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PriorityClass
 from dra_scheduling.model.ids import ObjectKey
@@ -70,19 +72,25 @@ def pod_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
 def evictions_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the list of all known evictions."""
     evictions = request.paged(filtered_evictions(snapshot, request), keys=EVICTION_KEYS)
-    return Rendering("evictions_page.html", {"evictions": evictions})
+    return Rendering("evictions_page.html", {"evictions": evictions, "models": device_report(snapshot).model_names})
 
 
 def filtered_evictions(snapshot: CommandSnapshot, request: PageRequest) -> list[Eviction]:
-    """Return the evictions that pass the filters, the last one first."""
-    is_in_queue = queue_test(snapshot, request.queue)
+    """Return the evictions that pass the filters, the last one first. That by model goes by their nodes."""
+    is_in_queue, nodes = queue_test(snapshot, request.queue), device_report(snapshot).nodes if request.model else {}
     return [
         one
         for one in recent_evictions(snapshot)
         if request.namespace in {"", one.pod.namespace}
         and (not request.queue or is_in_queue(one.queue))
-        and request.finds(str(one.pod), one.node, one.reason, one.owner, one.group, str(one.preemptor or ""))
+        and (not request.model or (one.node in nodes and nodes[one.node].has_model(request.model)))
+        and request.finds(victim_text(one), one.node, one.reason, str(one.preemptor or ""))
     ]
+
+
+def victim_text(eviction: Eviction) -> str:
+    """Return the names of an evicted pod and its job, to search in."""
+    return f"{eviction.pod} {eviction.owner} {eviction.group} {eviction.workload}".casefold()
 
 
 def _page(snapshot: CommandSnapshot, request: PageRequest, report: JobReport | None, name: str) -> Rendering:
@@ -110,6 +118,7 @@ def _page(snapshot: CommandSnapshot, request: PageRequest, report: JobReport | N
         "risk": eviction_risk(snapshot, report.pods),
         "preemptibility": _preemptibility(snapshot, job, report.pods) if job else "",
         "is_priority_known": PriorityClass not in snapshot.unseen,
+        "priority_class": _priority_class(snapshot, job) if job else "",
         "states": {state.value: states[state] for state in MemberState if states[state]},
         "members": members,
         "rows": [_member(snapshot, report, one) for one in members.rows],
@@ -169,6 +178,16 @@ def _preemptibility(snapshot: CommandSnapshot, job: Job, pods: Sequence[Pod]) ->
         found = {not cluster.charges.is_preemptible(one) for one in pods} or {not job.may_borrow_whole}
         found = found if class_protects(job, has_queues=has_queues(snapshot)) else {False}
     return "partly preemptible" if len(found) > 1 else "not preemptible" if True in found else "preemptible"
+
+
+def _priority_class(snapshot: CommandSnapshot, job: Job) -> str:
+    """Return the job's class. A group is given the default class of its kind whether or not that exists."""
+    name = job.priority_class or ""
+    if not name or name in snapshot.cluster.jobs.priority_classes:
+        return name
+    if name in DEFAULT_CLASSES:
+        return ""
+    return name if PriorityClass in snapshot.unseen else f"{name} (not found)"
 
 
 def _troubles(snapshot: CommandSnapshot, report: JobReport) -> list[str]:

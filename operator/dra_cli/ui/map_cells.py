@@ -4,10 +4,21 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import NamedTuple
 
-from dra_reports.listings.device_census import CORDONED, FREE, HELD, TAINTED, USED, DeviceEntry, DeviceHolder
+from dra_reports.listings.device_census import (
+    BROKEN,
+    CORDONED,
+    FREE,
+    HELD,
+    OVERLAPPED,
+    STRANDED,
+    TAINTED,
+    USED,
+    DeviceEntry,
+    DeviceHolder,
+)
 from dra_scheduling.basics.mappings import grouped_by
 
-STRANDED, UNUSABLE, UNKNOWN = "stranded", "unusable", "unknown"
+UNKNOWN = "unknown"
 SIDE, GAP, COLUMNS = 24, 3, 8
 """Pixels, and the plain cells in a row."""
 MOST_PARTS = 8
@@ -27,9 +38,12 @@ class CellPart(NamedTuple):
     """How many more holders or partitions it stands for."""
 
     @property
-    def has_fault(self) -> bool:
-        """Whether its device has a taint with an effect, or is unhealthy."""
-        return bool(self.entry.faults if self.entry.device else self.holder and self.holder.has_fault)
+    def counted_state(self) -> str:
+        """Which of `COUNTED_STATES` it stands for. A broken device in use still has the colour of its holder."""
+        entry = self.entry
+        if entry.broken == entry.total or (self.holder and self.holder.faulty):
+            return BROKEN
+        return FREE if self.state == UNKNOWN else self.state
 
 
 class MapCell(NamedTuple):
@@ -66,13 +80,10 @@ def most_parts(entries: Iterable[DeviceEntry], most_cells: int) -> int:
     return min(count, most_cells * MOST_PARTS)
 
 
-def cell_grid(
-    entries: Sequence[DeviceEntry], most: int, *, is_partial: bool, columns: int = COLUMNS, closed: str = ""
-) -> CellGrid:
-    """Return the first cells of these devices, row by row. `closed` is why their node takes no new pods."""
-    free = CORDONED if closed == CORDONED else UNUSABLE if closed else UNKNOWN if is_partial else FREE
+def cell_grid(entries: Sequence[DeviceEntry], most: int, *, is_partial: bool, columns: int = COLUMNS) -> CellGrid:
+    """Return the first cells of these devices, row by row."""
     units = grouped_by(entries, lambda one: (one.driver, one.pool, one.card, "" if one.card else one.device))
-    drawings = (one for unit in units.values() for one in _drawn(unit, free, is_partial=is_partial))
+    drawings = (one for unit in units.values() for one in _drawn(unit, UNKNOWN if is_partial else FREE))
     cells, column, row, widest = [], 0, 0, 0
     for span, parts in islice(drawings, most):
         if column + span > columns:
@@ -84,10 +95,9 @@ def cell_grid(
     return CellGrid(cells, widest * (SIDE + GAP) - GAP, (row + 1) * (SIDE + GAP) - GAP, hidden)
 
 
-def _drawn(unit: Sequence[DeviceEntry], free: str, *, is_partial: bool) -> Iterator[Drawing]:
+def _drawn(unit: Sequence[DeviceEntry], free: str) -> Iterator[Drawing]:
     def idle(entry: DeviceEntry) -> CellPart:
-        state = shown_state(entry, is_partial=is_partial)
-        return CellPart(entry, state if state in {FREE, HELD, TAINTED, CORDONED, STRANDED, UNKNOWN} else UNUSABLE)
+        return CellPart(entry, BROKEN if entry.broken else shown_state(entry, is_partial=free == UNKNOWN))
 
     first = unit[0]
     if first.published is None:
@@ -96,7 +106,7 @@ def _drawn(unit: Sequence[DeviceEntry], free: str, *, is_partial: bool) -> Itera
         yield 4 if min(one.size for one in unit) < SMALL_PARTITION else 2, _partitions(unit, idle)
     elif first.published.allow_multiple_allocations and first.published.capacity:
         shares = [CellPart(first, USED, one, size=one.amount) for one in first.holders if one.amount]
-        rest = CellPart(first, TAINTED if first.is_tainted else free)
+        rest = CellPart(first, BROKEN if first.broken else TAINTED if first.is_tainted else first.closed or free)
         yield 2, _side_by_side(shares, rest if shares else idle(first))
     else:
         yield 1, (_taken(first) if first.used else idle(first),)
@@ -108,17 +118,19 @@ def _taken(entry: DeviceEntry) -> CellPart:
 
 
 def _plugin_parts(entry: DeviceEntry, free: str) -> Iterator[CellPart]:
-    used = (CellPart(entry, USED, one) for one in entry.holders for _ in range(int(one.amount)))
-    yield from islice(used, entry.used)
-    idle = entry.total - entry.used - entry.held
-    for state, count in ((HELD, entry.held), (free, idle - entry.stranded), (STRANDED, entry.stranded)):
-        yield from (CellPart(entry, state) for _ in range(count))
+    sound = ((one._replace(faulty=0), int(one.amount) - one.faulty) for one in entry.holders)
+    used = (CellPart(entry, USED, one) for one, count in sound for _ in range(count))
+    yield from islice(used, entry.used - min(sum(one.faulty for one in entry.holders), entry.used))
+    yield from islice((CellPart(entry, USED, one) for one in entry.holders for _ in range(one.faulty)), entry.used)
+    counts = entry.counts.by_state | {BROKEN: entry.broken - entry.faulty}
+    for state in (HELD, FREE, STRANDED, CORDONED, BROKEN):
+        yield from (CellPart(entry, free if state == FREE else state) for _ in range(counts[state]))
 
 
 def _partitions(unit: Sequence[DeviceEntry], idle: Callable[[DeviceEntry], CellPart]) -> list[CellPart]:
     """Return the partitions in use, and the rest of the card as the largest one that could still be had."""
     rest = [idle(one) for one in unit if not one.used]
-    order = (FREE, UNKNOWN, STRANDED, HELD, CORDONED, TAINTED, UNUSABLE)
+    order = (FREE, UNKNOWN, STRANDED, HELD, CORDONED, TAINTED, OVERLAPPED, BROKEN)
     best = min(rest, key=lambda one: (order.index(one.state), -one.entry.size), default=None)
     taken = [_taken(one) for one in unit if one.used]
     if best is not None and best.state != HELD:

@@ -1,8 +1,8 @@
 """The first page: the sums of the other pages' reports."""
 
 from dra_cli.sources.snapshots import CommandSnapshot
-from dra_cli.ui.device_filters import model_figures
-from dra_cli.ui.device_map import idle_devices
+from dra_cli.ui.device_filters import DeviceFilter, model_figures
+from dra_cli.ui.device_map import broken_nodes, idle_devices
 from dra_cli.ui.job_pages import filtered_evictions
 from dra_cli.ui.page_contract import PageRequest, Rendering
 from dra_cli.ui.plots.queue_history import QueueHistory
@@ -29,10 +29,14 @@ from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 def overview_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     """Return the devices by model, the queues, the waiting jobs by reason, and the latest evictions."""
     queues, waiting = top_queues(snapshot, request), waiting_reasons(snapshot, request)
+    wanted = DeviceFilter(snapshot, request)
     values = {
-        "figures": model_figures(snapshot, request),
-        "plots": _plots(snapshot, request),
-        "idle": idle_devices(snapshot, request.model),
+        # Half a page has no room for the columns of both cards and partitions of all models.
+        "figures": model_figures(snapshot, request, with_partitions=bool(request.model)),
+        # The history is not kept by model.
+        "plots": [] if request.model else _plots(snapshot, request),
+        "idle": idle_devices(snapshot, wanted),
+        "broken_nodes": broken_nodes(snapshot, wanted),
         "queues": queues,
         "viewed": hidden_queues(snapshot, request),
         "waiting_jobs": waiting_rows(snapshot, request),

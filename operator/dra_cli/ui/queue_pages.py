@@ -198,8 +198,11 @@ def degraded_jobs(snapshot: CommandSnapshot, request: PageRequest) -> list[JobSu
 
 
 def waits_within_quota(snapshot: CommandSnapshot, request: PageRequest) -> list[tuple[str, QuotaWait]]:
-    """Return the queues that pass the filter and have a job which is kept from its quota."""
+    """Return the queues that pass the filters and have a job which is kept from its quota."""
     is_wanted, waits = queue_test(snapshot, request.queue), bounded_quota_waits(snapshot)
+    if request.namespace or request.model:
+        queues = {one.queue for one in _filtered(snapshot, request, job_summaries(snapshot).waiting.values())}
+        waits = {name: one for name, one in waits.items() if name in queues}
     return [(name, waits[name]) for name in sorted(waits) if not request.queue or is_wanted(name)]
 
 
@@ -212,6 +215,10 @@ def hidden_queues(snapshot: CommandSnapshot, request: PageRequest) -> list[Viewe
 def top_queues(snapshot: CommandSnapshot, request: PageRequest, most: int = 12) -> Sequence[TreeRow]:
     """Return as many levels of the tree as fit into so many rows, or the beginning of the first one."""
     rows = _tree(snapshot, request, _filtered(snapshot, request, job_summaries(snapshot).waiting.values()))
+    if request.namespace or request.model:
+        used = {one.queue for one in _filtered(snapshot, request, job_summaries(snapshot).by_key.values())}
+        names = {name for queue in used for name in snapshot.cluster.queues.path(queue)}
+        rows = [one for one in rows if one.queue.name in names]
     depths = sorted(one.depth for one in rows)
     return [one for one in rows if one.depth < max(depths[most], 1)][:most] if len(rows) > most else rows
 

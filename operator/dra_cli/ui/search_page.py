@@ -6,14 +6,16 @@ from functools import partial
 from typing import NamedTuple
 
 from dra_cli.sources.snapshots import CommandSnapshot
+from dra_cli.ui.job_pages import victim_text
 from dra_cli.ui.node_list import taints_of
 from dra_cli.ui.page_contract import ROWS, Paged, PageRequest, Rendering
 from dra_cli.ui.queue_pages import job_text
 from dra_reports.listings.device_census import FREE, DeviceEntry
 from dra_reports.listings.device_racks import node_racks
 from dra_reports.listings.device_report import device_report
+from dra_reports.listings.eviction_history import Eviction, recent_evictions
 from dra_reports.listings.job_summaries import JobSummary, job_summaries
-from dra_reports.listings.nodeclaim_progress import phase_of
+from dra_reports.listings.nodeclaim_progress import age_text, phase_of
 from dra_reports.text.blocks import counted
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -36,7 +38,7 @@ class SearchHit(NamedTuple):
 
 
 class SearchSection(NamedTuple):
-    """What is found of one kind, which is named by its route. A rack has none, and leads to the map."""
+    """What is found of one kind, which is named by its route. A rack leads to the map, an eviction to its pod."""
 
     route: str
     title: str
@@ -78,6 +80,8 @@ def search_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
     search("queue", "Queues", snapshot.by_key(Queue), _name, lambda key: SearchHit((key.name,), key.name))
     search("job", "Jobs", job_summaries(snapshot).by_key.values(), job_text, _job)
     search("pod", "Pods", pods, _whole_name, lambda key: _pod(pods[key]))
+    evictions = recent_evictions(snapshot) if words else ()
+    search("eviction", "Evictions", evictions, victim_text, partial(_eviction, now=snapshot.now))
     racks = node_racks(snapshot)
     sizes = Counter(one.name for one in racks.values() if one.name)
     search(
@@ -121,6 +125,11 @@ def _job(job: JobSummary) -> SearchHit:
 def _pod(pod: Pod) -> SearchHit:
     state = "finished" if pod.is_finished else f"on {pod.spec.node_name}" if pod.spec.node_name else "pending"
     return SearchHit(pod.key, pod.key.name, pod.key.namespace, state)
+
+
+def _eviction(one: Eviction, *, now: str) -> SearchHit:
+    when = f" {age_text(one.time, now)} ago" if one.time else ""
+    return SearchHit(one.pod, one.pod.name, one.pod.namespace, f"evicted{when}{one.reason and f': {one.reason}'}")
 
 
 def _device(one: DeviceEntry, *, is_partial: bool) -> SearchHit:

@@ -11,6 +11,7 @@ from jinja2 import Environment, FileSystemLoader, StrictUndefined
 
 from dra_cli.sources.shard_notes import shards_note
 from dra_cli.sources.snapshots import CommandSnapshot
+from dra_cli.ui.menu import TITLES, empty_sections
 from dra_cli.ui.page_contract import Later, PageError, PageFunction, PageRequest, Rendering
 from dra_cli.ui.queue_marks import QueueMarks, queue_marks_of
 from dra_cli.ui.routes import ROUTES, PageUrls, request_for
@@ -57,6 +58,7 @@ class WebSite:
         """Grows with each change of the snapshot or the notices."""
         self._queue_marks = QueueMarks(())
         self._namespaces: Sequence[str] = ()
+        self._empty_sections: set[str] = set()
 
     def get(self, target: str, form: Mapping[str, str] | None = None) -> HtmlPage:
         """Return the page of a path with its query, however long that takes."""
@@ -67,6 +69,7 @@ class WebSite:
         """Return the page, or the rest of the work for it, which needs the snapshot no more."""
         self._queue_marks = self.snapshot.kept(queue_marks_of, Queue)
         self._namespaces = self.snapshot.kept(_namespaces, Pod)
+        self._empty_sections = empty_sections(self.snapshot)
         answer = _or_its_error(lambda: _page_of(request)(self.snapshot, request))
         if isinstance(answer, Later):
             return lambda: self.render(request, _finished(answer))
@@ -74,11 +77,12 @@ class WebSite:
 
     def render(self, request: PageRequest, rendering: Rendering) -> HtmlPage:
         """Return the template, filled with its own values and those that every page has."""
-        route = ROUTES.get(request.route)
+        section = ROUTES[request.route].section if request.route in ROUTES else ""
         common = {
             "request": request,
             "url": PageUrls(self.root, request),
-            "section": route.section if route else "",
+            "section": section,
+            "menu": {name: one for name, one in TITLES.items() if name == section or name not in self._empty_sections},
             "source": self.source,
             "is_live": self.is_live,
             "is_partial": self.snapshot.is_partial,

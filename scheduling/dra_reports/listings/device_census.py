@@ -1,12 +1,12 @@
 """Which devices a cluster has and what state they are in: those of ResourceSlices, and the GPUs of device plugins."""
 
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import grouped, grouped_by
 from dra_scheduling.charges.charge_book import ChargeBook
-from dra_scheduling.charges.restricted_nodes import DOWN_TAINTS
+from dra_scheduling.charges.restricted_nodes import DOWN_TAINTS, is_down
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.ledger import CounterKey
@@ -15,6 +15,7 @@ from dra_scheduling.devices.pool_validity import Pool
 from dra_scheduling.devices.product_names import attribute_text, device_model, is_admin_device, model_label
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
+from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import Device
@@ -22,9 +23,11 @@ from dra_scheduling.state.node_state import NodeState, TwinPools
 
 DRA, DEVICE_PLUGIN = "DRA", "DevicePlugin"
 FREE, USED, SHARED, HELD, TAINTED, OVERLAPPED = "free", "used", "shared", "held", "tainted", "overlapped"
-PARTLY_USED = "partly used"
+PARTLY_USED, POOL_NOT_USABLE, STRANDED, BROKEN = "partly used", "pool not usable", "stranded", "broken"
 CORDONED, NOT_READY, FAULTY = "cordoned", "not ready", "faulty"
 """The states of a node that takes no new pods, and of its idle devices."""
+COUNTED_STATES = (USED, FREE, STRANDED, HELD, TAINTED, CORDONED, OVERLAPPED, BROKEN)
+"""Tables, bars and filters count each device in exactly one of these."""
 PARENT_ATTRIBUTE = "parentUUID"
 """Names the card of a MIG device that was made in advance, and so draws from no counters."""
 
@@ -38,8 +41,8 @@ class DeviceHolder(NamedTuple):
     queue: str
     amount: float
     """How many GPUs, or which part of the device by the capacity of which it takes most; 0 for admin access."""
-    has_fault: bool = False
-    """Whether kubelet reports one of the pod's GPUs of a device plugin as unhealthy."""
+    faulty: int = 0
+    """How many of the pod's GPUs of a device plugin kubelet reports as unhealthy."""
 
 
 class DeviceEntry(NamedTuple):
@@ -75,6 +78,20 @@ class DeviceEntry(NamedTuple):
     cordoned: int = 0
     profile: str = ""
     """The end of `model` that names the kind of partition."""
+    faulty: int = 0
+    """The used ones that are broken."""
+    closed: str = ""
+    """Why its node takes no new pods."""
+
+    @property
+    def broken(self) -> int:
+        """How many are on a dead or faulty node, in a pool that is not usable, or have failed under their pods."""
+        return self.total if self.closed in {NOT_READY, FAULTY} or self.state == POOL_NOT_USABLE else self.faulty
+
+    @property
+    def counts(self) -> DeviceCounts:
+        """Its devices by state."""
+        return counts_of((self,))
 
     @property
     def product(self) -> str:
@@ -104,9 +121,9 @@ class DeviceEntry(NamedTuple):
 
 
 class DeviceCounts(NamedTuple):
-    """Devices by state. `stranded` ones are also `free`; `held`, `tainted` and `cordoned` ones `unavailable`.
+    """Devices by state. What is neither `used` nor `free` is `unavailable`; `by_state` has counts that do not overlap.
 
-    `faulty` are the used ones that are tainted, unhealthy or published no more.
+    `stranded` ones are also `free`, and `faulty` ones both `used` and `broken`.
     """
 
     total: int = 0
@@ -118,16 +135,44 @@ class DeviceCounts(NamedTuple):
     stranded: int = 0
     faulty: int = 0
     cordoned: int = 0
+    overlapped: int = 0
+    broken: int = 0
+
+    @property
+    def by_state(self) -> dict[str, int]:
+        """The count of each of `COUNTED_STATES`. They add up to the total."""
+        counts = {name: getattr(self, name) for name in COUNTED_STATES}
+        return counts | {USED: self.used - self.faulty, FREE: self.free - self.stranded}
 
 
 def counts_of(entries: Iterable[DeviceEntry]) -> DeviceCounts:
     """Return the sums of the entries."""
-    total = used = free = held = tainted = stranded = faulty = cordoned = 0
+    total = used = free = held = tainted = stranded = faulty = cordoned = overlapped = broken = 0
     for one in entries:
         total, used, free, held = total + one.total, used + one.used, free + one.free, held + one.held
         tainted, stranded = tainted + (one.state == TAINTED), stranded + one.stranded
-        faulty, cordoned = faulty + min(len(one.faults), one.used), cordoned + one.cordoned
-    return DeviceCounts(total, used, free, total - used - free, held, tainted, stranded, faulty, cordoned)
+        faulty, cordoned = faulty + one.faulty, cordoned + one.cordoned
+        overlapped, broken = overlapped + (one.state == OVERLAPPED), broken + one.broken
+    rare = (held, tainted, stranded, faulty, cordoned, overlapped, broken)
+    return DeviceCounts(total, used, free, total - used - free, *rare)
+
+
+def present_states(rows: Iterable[DeviceCounts], always: Container[str] = (USED, FREE)) -> list[str]:
+    """Return the states that a table with these rows needs a column for."""
+    whole = added_counts(rows).by_state
+    return [name for name in COUNTED_STATES if whole[name] or name in always]
+
+
+def used_by(entries: Iterable[DeviceEntry], is_wanted: Callable[[DeviceHolder], bool]) -> Iterator[DeviceEntry]:
+    """Yield the devices that these holders use, and of a device plugin's only so many."""
+    for one in entries:
+        holders = tuple([each for each in one.holders if each.amount and is_wanted(each)])
+        if holders and one.device:
+            yield one._replace(holders=holders)
+        elif holders:
+            used = min(int(sum(each.amount for each in holders)), one.used)
+            faulty = used if one.broken == one.total else min(sum(each.faulty for each in holders), used)
+            yield one._replace(total=used, used=used, faulty=faulty, free=0, held=0, stranded=0, cordoned=0)
 
 
 def whole_cards(entries: Sequence[DeviceEntry]) -> list[DeviceEntry]:
@@ -138,7 +183,8 @@ def whole_cards(entries: Sequence[DeviceEntry]) -> list[DeviceEntry]:
 
 def _as_card(partitions: Sequence[DeviceEntry]) -> DeviceEntry:
     telling = max(
-        partitions, key=lambda one: (one.used, one.held, one.free, -one.stranded, one.cordoned, one.is_tainted)
+        partitions,
+        key=lambda one: (one.used, one.faulty, one.held, one.free, -one.stranded, one.cordoned, one.is_tainted),
     )
     return telling._replace(
         model=max(partitions, key=lambda one: one.size).product,
@@ -152,9 +198,17 @@ def closed_state(node: Node, faulty: Container[str] = ()) -> str:
     """Return why the node takes no new pods; empty if it does. `faulty` are the names of faulty nodes."""
     if node.name in faulty:
         return FAULTY
-    if any(one.key in DOWN_TAINTS for one in node.spec.taints):
+    if not node.is_being_set_up and (is_down(node) or any(one.key in DOWN_TAINTS for one in node.spec.taints)):
         return NOT_READY
     return CORDONED if node.spec.unschedulable else ""
+
+
+def on_closed_node(entry: DeviceEntry, closed: str) -> DeviceEntry:
+    """Return the entry on a node with this `closed_state`. A cordon takes the free devices, and a failure all."""
+    if closed == CORDONED:
+        state = closed if entry.state == FREE else entry.state
+        return entry._replace(closed=closed, state=state, free=0, cordoned=entry.free)
+    return entry._replace(closed=closed, state=entry.state if entry.used else closed, free=0, held=0, faulty=entry.used)
 
 
 def added_counts(counts: Iterable[DeviceCounts]) -> DeviceCounts:
@@ -192,6 +246,10 @@ def pool_devices(
             holders = tuple([_holder(claim, result, device, book) for claim, result in own])
             taints = cluster.faults.taints(id_) if may_be_tainted else []
             blocking = [one.cause for one in taints if is_blocking(one)]
+            of_pods = _faults_of_pods(cluster, id_) if own and cluster.faults.pods else []
+            faults = (*blocking, *_unhealthy(of_pods))
+            # A taint that its pods tolerate sets the device apart for them.
+            is_tolerated = bool(of_pods) and all(one.is_tolerated for one in of_pods)
             (model, profile), (card, size) = (
                 device_model(device.attributes),
                 _part_of_card(device, pool.totals, siblings),
@@ -206,13 +264,14 @@ def pool_devices(
                 free=int(state == FREE),
                 held=int(state == HELD),
                 holders=holders,
-                faults=(*blocking, *(_unhealthy(cluster, id_) if own and cluster.faults.pods else ())),
+                faults=faults,
                 published=device,
                 card=card,
                 size=size,
                 is_tainted=is_tainted,
                 notes=tuple([one.cause for one in taints if not is_blocking(one)]),
                 profile=profile,
+                faulty=int(bool(uses and faults) and not is_tolerated),
             )
     for name in sorted(results.keys() - pool.current.homes.keys()) if cluster.faults.pods else ():
         yield from _unpublished(cluster, DeviceID(*pool.key, name), results[name], book)
@@ -227,7 +286,7 @@ def _unpublished(
     """Yield an entry if pods run on the device. Only its name is known."""
     if not (nodes := cluster.faults.nodes_missing(id_)):
         return
-    device = Device(name=id_.device)
+    device, blocking = Device(name=id_.device), filter(is_blocking, cluster.faults.taints(id_))
     yield DeviceEntry(
         *id_,
         node="" if cluster.pools.is_shared(id_.pool_key) else min(nodes),
@@ -237,8 +296,9 @@ def _unpublished(
         used=1,
         free=0,
         holders=tuple([_holder(claim, result, device, book) for claim, result in uses]),
-        faults=(*(one.cause for one in cluster.faults.taints(id_) if is_blocking(one)), *_unhealthy(cluster, id_)),
+        faults=(*(one.cause for one in blocking), *_unhealthy(_faults_of_pods(cluster, id_))),
         published=device,
+        faulty=1,
     )
 
 
@@ -256,10 +316,10 @@ def plugin_gpus(cluster: Cluster, node: NodeState, book: ChargeBook | None = Non
         free = min(max(node.free.get(resource, 0), 0), total - used)
         faults = {key: [one for one in cluster.faults.pods.get(key, ()) if one.device is None] for key, _ in pods}
         charged = {key: entry.own.payer.shown for key, _ in pods if book and (entry := book.pods.get(key))}
-        holders = (
-            DeviceHolder(key.namespace, "", (key.name,), charged.get(key, ""), count, bool(faults[key]))
+        holders = [
+            DeviceHolder(key.namespace, "", (key.name,), charged.get(key, ""), count, min(len(faults[key]), count))
             for key, count in pods
-        )
+        ]
         yield DeviceEntry(
             resource,
             node.node.name,
@@ -273,6 +333,7 @@ def plugin_gpus(cluster: Cluster, node: NodeState, book: ChargeBook | None = Non
             held=total - used - free,
             holders=tuple(holders),
             faults=tuple(sorted({f"{one.name}: {one.cause}" for some in faults.values() for one in some})),
+            faulty=min(sum(one.faulty for one in holders), used),
         )
 
 
@@ -359,17 +420,20 @@ def _holder(
     return DeviceHolder(*key, pods, claim_queue(claim.key, book), amount)
 
 
-def _unhealthy(cluster: Cluster, device: DeviceID) -> list[str]:
+def _faults_of_pods(cluster: Cluster, device: DeviceID) -> list[DeviceFault]:
     holders = cluster.ledger.holders(device) | cluster.ledger.sharers(device)
-    faults = (one for holder in holders for one in cluster.faults.of_holder(holder))
-    return sorted({one.cause for one in faults if one.taint is None and one.device == device})
+    return [one for holder in holders for one in cluster.faults.of_holder(holder) if one.device == device]
+
+
+def _unhealthy(faults: Iterable[DeviceFault]) -> list[str]:
+    return sorted({one.cause for one in faults if one.taint is None})
 
 
 def _idle_state(
     pool: Pool, device: Device, spent: Counter[CounterKey], taken: frozenset[str], *, is_tainted: bool
 ) -> str:
     if pool.problem is not None:
-        return "pool not usable"
+        return POOL_NOT_USABLE
     if is_tainted or device.name in taken:
         return TAINTED if is_tainted else HELD
     overlaps = any(spent[key] + amount > pool.totals.get(key, 0) for key, amount in charge_of(device))

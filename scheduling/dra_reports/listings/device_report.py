@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from dra_reports.listings import device_census
-from dra_reports.listings.device_census import CORDONED, FREE, HELD, DeviceCounts, DeviceEntry, results_of
+from dra_reports.listings.device_census import FREE, HELD, DeviceCounts, DeviceEntry, results_of
 from dra_reports.snapshots.snapshot import Snapshot
 from dra_scheduling.basics.mappings import discard_member, exchange, grouped_by, move_member
 from dra_scheduling.basics.resources import CPU
@@ -74,6 +74,10 @@ class DevicesOfNode(NamedTuple):
     words: str
     """The names of its models, holders and their queues, and its taints, to search in."""
     partitions: Mapping[PartitionProfile, DeviceCounts] = {}
+
+    def has_model(self, model: str) -> bool:
+        """Whether it has cards or partitions of this model."""
+        return model in map(str, self.models) or any(one.model == model for one in self.partitions)
 
 
 class DeviceReport(NamedTuple):
@@ -258,7 +262,9 @@ class DeviceTracker:
             for hold in cluster.holds.on(name):
                 entries = [_reserved(one) if one.free and is_reserved_by(hold, one) else one for one in entries]
             if closed := device_census.closed_state(state.node, cluster.faults.nodes):
-                entries = [_closed(one, closed) if one.free else one for one in entries]
+                entries = [device_census.on_closed_node(one, closed) for one in entries]
+            elif state.node.is_being_set_up:
+                entries = [_reserved(one) if one.free else one for one in entries]
             for source in {one.driver for one in entries if one.free} & self._needs.keys():
                 entries = list(self._with_stranded(entries, state, self._needs[source]))
         return node_devices(name, entries) if entries else None
@@ -316,11 +322,6 @@ def _partitions(entries: Sequence[DeviceEntry]) -> dict[PartitionProfile, Device
             size = 0 if one.profile else round(WHOLE * one.size)
             found[PartitionProfile(model, size, one.profile, one.model or one.driver)].append(one)
     return {profile: device_census.counts_of(some) for profile, some in found.items()}
-
-
-def _closed(entry: DeviceEntry, state: str) -> DeviceEntry:
-    cordoned = entry.free if state == CORDONED else 0
-    return entry._replace(state=state if entry.state == FREE else entry.state, free=0, cordoned=cordoned)
 
 
 def _reserved(entry: DeviceEntry) -> DeviceEntry:

@@ -21,7 +21,7 @@ def jobs_of_model(snapshot: Snapshot, model: str) -> set[JobKey]:
     nodes = [
         (node.node, [one for one in node.entries if model in (one.model or one.driver, one.product)])
         for node in device_report(snapshot).nodes.values()
-        if model in map(str, node.models) or any(one.model == model for one in node.partitions)
+        if node.has_model(model)
     ]
     holders = (holder for _, entries in nodes for one in entries for holder in one.holders)
     pods = (ObjectKey(one.namespace, name) for one in holders for name in one.pods)

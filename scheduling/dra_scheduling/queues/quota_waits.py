@@ -51,6 +51,11 @@ class QuotaWaitCause(StrEnum):
     UNKNOWN = "Unknown"
 
     @property
+    def words(self) -> str:
+        """The cause for people, in a few words."""
+        return _WORDS[self]
+
+    @property
     def remedy(self) -> str:
         """What removes the cause."""
         return _REMEDIES[self]
@@ -67,6 +72,31 @@ class QuotaWaitCase(StrEnum):
     SEARCH_CUT = "SearchCut"
 
 
+_WORDS = {
+    QuotaWaitCause.QUOTAS_EXCEED_CLUSTER: "the quotas exceed the cluster",
+    QuotaWaitCause.QUOTAS_EXCEED_PARENT: "the quotas exceed their parent's",
+    QuotaWaitCause.OTHER_SCHEDULER: "another scheduler's pods have the room",
+    QuotaWaitCause.PROTECTED_ABOVE_QUOTA: "protected pods are above their quota",
+    QuotaWaitCause.FORMER_TERMS: "older pods cannot be reclaimed",
+    QuotaWaitCause.ANNOUNCED_TWICE: "GPUs are announced twice",
+    QuotaWaitCause.FRAGMENTATION: "the free room is scattered",
+    QuotaWaitCause.NO_SUITABLE_NODE: "no node suits the job",
+    QuotaWaitCause.NODES_UNAVAILABLE: "nodes are unavailable",
+    QuotaWaitCause.MAINTENANCE: "a maintenance is in the way",
+    QuotaWaitCause.DISRUPTION_BUDGET: "a disruption budget protects pods",
+    QuotaWaitCause.MIN_RUNTIME: "pods are within their minimum runtime",
+    QuotaWaitCause.GRACE_PERIOD: "pods are still terminating",
+    QuotaWaitCause.EVICTION_BACKOFF: "a borrower is spared for now",
+    QuotaWaitCause.EVICTION_REFUSED: "an eviction was refused",
+    QuotaWaitCause.EVICTION_OFF: "eviction is turned off",
+    QuotaWaitCause.MAY_NOT_EVICT: "the job may not evict",
+    QuotaWaitCause.QUEUE_PAUSED: "the queue is paused",
+    QuotaWaitCause.QUEUE_LIMIT: "a queue is at its limit",
+    QuotaWaitCause.EARLIER_JOB: "an earlier job comes first",
+    QuotaWaitCause.HELD_ROOM: "the room is held for another job",
+    QuotaWaitCause.NEW_NODE: "a new node is coming",
+    QuotaWaitCause.UNKNOWN: "the cause is not known",
+}
 _REMEDIES = {
     QuotaWaitCause.QUOTAS_EXCEED_CLUSTER: "set quotas of that resource that fit the cluster, or add nodes",
     QuotaWaitCause.QUOTAS_EXCEED_PARENT: "raise the parent's quota, or lower those of its children",

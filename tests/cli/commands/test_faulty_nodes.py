@@ -77,7 +77,7 @@ def test_its_gpus_are_not_free(flags, state):
     assert {(one["state"], one["free"], "nodeFaults" in one) for one in found} == {(state, bool(flags), not flags)}
 
 
-@pytest.mark.parametrize("page", ["/devices", "/devices?state=faulty", "/nodes/n1"])
+@pytest.mark.parametrize("page", ["/devices", "/devices?state=broken", "/nodes/n1"])
 def test_the_pages_name_it(write, page):
     site = site_of_files("-f", write("dump.json", as_list(cluster())))
 

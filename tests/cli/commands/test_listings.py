@@ -38,13 +38,13 @@ def records(line: str) -> Any:
 
 def test_devices_are_summed_by_model_with_the_gpus_of_device_plugins() -> None:
     assert table("devices --by model") == [
-        "MODEL DRIVER TOTAL USED FREE UNAVAILABLE TAINTED",
+        "MODEL DRIVER TOTAL USED FREE TAINTED OVERLAPPED",
         "H100 3g gpu.example.com 2 1 1 0 0",
-        "H100 gpu.example.com 4 1 1 2 1",
+        "H100 gpu.example.com 4 1 1 1 1",
         "T4 nvidia.com/gpu 4 3 1 0 0",
     ]
     assert table("devices")[-4:] == table("devices --by model")
-    assert "node-7 H100 gpu.example.com 3 1 1 1 1" in table("devices")
+    assert "node-7 H100 gpu.example.com 3 1 1 1 0" in table("devices")
 
 
 def test_each_device_has_a_state() -> None:
@@ -185,7 +185,7 @@ def test_watched_sums_follow_claims_and_pods() -> None:
     follow(changing("devices", "--by", "model"), device_listing, "table", out := io.StringIO())
 
     assert [" ".join(row.split()) for row in out.getvalue().splitlines()[4:]] == [
-        "H100 gpu.example.com 4 0 2 2 1",
+        "H100 gpu.example.com 4 0 2 1 1",
         "T4 nvidia.com/gpu 4 0 4 0 0",
     ]
 

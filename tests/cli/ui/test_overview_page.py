@@ -30,13 +30,13 @@ def test_the_devices_are_those_of_the_command_with_cards_in_place_of_partitions(
     shown = figures(example)
 
     used, free = (sum(one[key] for one in models if "A100" not in one["model"]) for key in ("used", "free"))
-    assert (shown["In use"], shown["Free"]) == (used + 8, free)
+    assert (shown["In use"] + shown["Broken"], shown["Free"] + shown["Stranded"]) == (used + 8, free)
 
 
 def test_the_example_has_something_of_everything(example) -> None:
     shown = figures(example)
 
-    assert list(shown) == ["In use", "Free", "Stranded", "Held", "Tainted", "Waiting jobs"]
+    assert list(shown) == ["In use", "Free", "Stranded", "Held", "Tainted", "Broken", "Waiting jobs"]
     assert all(shown.values())
     assert "vision/lr-sweep-0" in example.get("/").html
 

@@ -121,7 +121,8 @@ def test_a_tenant_is_not_told_that_hidden_devices_are_free_or_do_not_exist(examp
 
     assert "NVIDIA H100, used" in site.get("/search?q=h100-a1+gpu-7").html
     assert "NVIDIA H100, free, or in use by others" in found
-    assert "No devices that you may see" in page(sites, tenant("speech"), "/")
+    assert "No devices that you may see" in page(sites, tenant("speech"), "/devices")
+    assert ">Devices" not in page(sites, tenant("speech"), "/")
 
 
 @pytest.mark.parametrize(("kind", "is_needed"), [(Queue, True), (KubernetesEvent, False), (VolcanoPodGroup, False)])

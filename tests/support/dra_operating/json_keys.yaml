@@ -61,8 +61,9 @@ dra devices:
     model, attributes: Its model, and the attributes that its driver publishes.
     state, total, used, free: Its state, and how many devices the entry stands for.
     claims, pods: Who uses it.
-    unavailable, held, tainted, cordoned: Only in sums, the devices that are neither used nor free, and some of the causes.
-    stranded, faulty: Only in sums, the free devices whose node lacks the CPU or memory to use them, and the used ones with a fault.
+    unavailable: Only in sums, the devices that are neither used nor free.
+    stranded, held, tainted, cordoned, overlapped, broken: Only in sums, the devices in [these states](../use/web-view.md#see-which-gpus-are-free). Unlike in tables, `free` includes the stranded ones.
+    faulty: Only in sums, the broken devices that are allocated. Unlike in tables, `used` includes them.
     faults, nodeFaults, notes: Its faults, those of its node, and remarks. The last two appear only if there are any.
 
 dra claims:

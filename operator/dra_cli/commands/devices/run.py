@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.sources.snapshots import CommandSnapshot
-from dra_reports.listings.device_census import DRA, DeviceEntry, counts_of
+from dra_reports.listings.device_census import DRA, DeviceCounts, DeviceEntry, counts_of, present_states
 from dra_reports.listings.device_report import device_report
 from dra_reports.listings.fault_rows import fault_records, faults_table, faulty_node_blocks, node_faults
 from dra_reports.text.blocks import Block, Table
@@ -24,8 +24,6 @@ from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 
 GROUPS = {"model": ("model", "driver"), "node": ("node", "model", "driver")}
 COUNTS = ("total", "used", "free")
-RARE_COUNTS = ("unavailable", "held", "tainted", "cordoned", "stranded")
-"""These have a column only if there are any."""
 FIELDS = ("driver", "pool", "device", "node", "claims", "pods", "source", "model", "state", *COUNTS, "attributes")
 HEADERS = ("DRIVER", "POOL", "DEVICE", "NODE", "CLAIMS", "STATE")
 SHOWN = 5
@@ -36,13 +34,13 @@ class _Sums(NamedTuple):
 
     fields: Sequence[str]
     items: Mapping[str, Item]
+    counts: Mapping[str, DeviceCounts]
 
     def table(self, names: Iterable[str]) -> Table:
-        items = [self.items[name] for name in names]
-        rare = (name for name in RARE_COUNTS if any(one[name] for one in self.items.values()))
-        columns = (*self.fields, *COUNTS, *rare)
-        rows = tuple((*(str(one[name]) or "-" for name in columns), one["source"]) for one in items)
-        return Table(headers=(*map(str.upper, columns), "SOURCE"), rows=rows, wide=1)
+        columns = (*self.fields, "total", *present_states(self.counts.values()), "source")
+        items = ({**self.items[name], **self.counts[name].by_state} for name in names)
+        rows = tuple(tuple(str(one[name]) or "-" for name in columns) for one in items)
+        return Table(headers=tuple(map(str.upper, columns)), rows=rows, wide=1)
 
     def table_with(self, entries: Iterable[DeviceEntry]) -> Table:
         touched = {_group_of(one, self.fields) for one in entries}
@@ -124,16 +122,17 @@ def _group_of(entry: DeviceEntry, fields: Sequence[str]) -> str:
 
 def _sums(entries: Iterable[DeviceEntry], fields: Sequence[str]) -> _Sums:
     groups = grouped_by(entries, lambda one: _group_of(one, fields))
-    items = {}
-    for name, members in sorted(groups.items()):
-        shared = {field: getattr(members[0], field) for field in (*fields, "source")}
-        items[name] = {**shared, **counts_of(members)._asdict()}
-    return _Sums(fields, items)
+    counts = {name: counts_of(members) for name, members in sorted(groups.items())}
+    items = {
+        name: {**{field: getattr(groups[name][0], field) for field in (*fields, "source")}, **sums._asdict()}
+        for name, sums in counts.items()
+    }
+    return _Sums(fields, items, counts)
 
 
 def _row(one: DeviceEntry) -> tuple[str, ...]:
     attributes = ",".join(f"{name}={value}" for name, value in one.attributes.items())
     device = one.device or f"({one.used} of {one.total} used)"
     claims, pods = ", ".join(one.claims), in_short(one.pods, SHOWN)
-    state = f"{one.state}, faulty" if one.faults and one.used else one.state
+    state = f"{one.state}, faulty" if one.faulty else one.state
     return (one.driver, one.pool, device, one.node or "-", claims or "-", state, one.model, pods, attributes)
