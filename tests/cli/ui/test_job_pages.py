@@ -95,7 +95,7 @@ def test_a_running_gang_shows_its_faulty_device_and_no_wait():
 
 def test_victim_and_winner_name_each_other():
     assert re.search(
-        r"lr-sweep-0 h200-c5 Reclaim .* language/llm-eval-0",
+        r"lr-sweep-0 h200-c5 Reclaim .* Job language/llm-eval",
         part(example(), "/jobs/vision/lr-sweep/PodGroup", "evicted"),
     )
     assert "vision/lr-sweep-0" in part(example(), "/jobs/language/llm-eval/PodGroup", "victims")

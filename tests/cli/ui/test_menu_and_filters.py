@@ -114,12 +114,12 @@ def test_the_causes_of_waits_within_quota_are_in_words(example):
 
 
 def test_the_search_finds_the_eviction_of_a_deleted_job(example):
-    kept = (one for one in example.snapshot.objects if type(one) in {EvictionRecord, KubernetesEvent})
+    kept = (one for one in example.snapshot.objects if isinstance(one, EvictionRecord))
     site = site_of_objects(kept, "--now", example.snapshot.now)
 
     found = element(site.get("/search?q=vision+lr-sweep").html, "found-eviction")
 
-    assert "evicted 37m ago: Reclaim" in found
+    assert "evicted 38m ago: Reclaim" in found
     assert "Why it was evicted" in site.get(link(found, "lr-sweep-0")).html
 
 

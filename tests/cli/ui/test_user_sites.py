@@ -140,8 +140,10 @@ def test_a_tenant_who_comes_after_the_events_have_expired_learns_why_if_they_may
         for key in list(site.snapshot.by_key(kind)):
             site.snapshot.change(kind, key, None)
 
+    assert "took back its share" in page(sites, tenant("vision", kinds=NAMESPACED - {EvictionRecord}), "/evictions")
     assert "took back its share" in page(sites, tenant("vision"), "/pods/vision/lr-sweep-0")
-    assert "took back" not in page(sites, tenant("vision", kinds=NAMESPACED - {KubernetesEvent}), "/evictions")
+    kinds = NAMESPACED - {KubernetesEvent, EvictionRecord}
+    assert "took back" not in page(sites, tenant("vision", kinds=kinds), "/evictions")
 
 
 def test_a_site_follows_only_the_changes_that_its_users_may_see() -> None:

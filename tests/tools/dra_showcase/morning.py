@@ -12,20 +12,38 @@ from dra_cli.manifests.load import load_text
 from dra_cli.manifests.names_and_uids import with_uid
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider
+from dra_reports.listings.eviction_rows import PodEviction
 from dra_reports.status.fault_messages import fault_condition
 from dra_reports.status.group_status import group_report, pod_group_status
 from dra_reports.status.wait_messages import wait_message
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cycle.evictions.past_evictions import PodEvicted, history_key, workload_of
 from dra_scheduling.cycle.nodes.autoscaler_demand import queue_reason
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.jobs.job_names import Pseudonym
 from dra_scheduling.model import pods
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.device_usage import DailyUsage, DailyUsageStatus, DeviceUsage, DeviceUsageStatus
+from dra_scheduling.model.crds.eviction_records import (
+    EvictedPod,
+    EvictionRecord,
+    EvictionRecordSpec,
+    EvictionRecordStatus,
+    PastEviction,
+)
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.events import InvolvedObject, KubernetesEvent
-from dra_scheduling.model.eviction_events import CAUSE, PREEMPTED, PREEMPTOR, victim_annotations
+from dra_scheduling.model.eviction_causes import MEANINGS
+from dra_scheduling.model.eviction_events import (
+    CAUSE,
+    PREEMPTED,
+    PREEMPTOR,
+    VICTIM_GROUP,
+    VICTIM_OWNER,
+    victim_annotations,
+)
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import INITIALIZED_LABEL, UNSCHEDULABLE, Node, Pod
@@ -130,7 +148,7 @@ class Morning:
             self._played.bring_up((claim, node, *published))
 
     def _report(self) -> None:
-        """Write the conditions and Events, which a simulation keeps to itself."""
+        """Write the conditions, Events and histories, which a simulation keeps to itself."""
         api, cluster = self._api, self._cluster
         waiting = {
             key: replace(one, message=wait_message(cluster, one))
@@ -162,6 +180,31 @@ class Morning:
             message = f"Preempted by pod {one.preemptor} on node {pod.spec.node_name} (reason: {one.reason})"
             about = InvolvedObject("Pod", *pod.key, pod.metadata.uid)
             api.put(with_uid(KubernetesEvent(meta, about, PREEMPTED, message, time)))
+            self._record(one)
+
+    def _record(self, evicted: PodEviction) -> None:
+        """Add an eviction to the history of its workload. All of the morning's are for a job of another namespace."""
+        api, pod, time = self._api, evicted.pod, time_of(evicted.time)
+        preemptor = api.get(Pod, evicted.preemptor) if evicted.preemptor else None
+        assert preemptor is not None
+        winner, workload = workload_of(preemptor, api.get), workload_of(pod, api.get)
+        whom = Pseudonym(winner.uid or preemptor.metadata.uid, self._cluster.jobs.job_of(preemptor).queue)
+        owner, group = (victim_annotations(pod).get(name, "") for name in (VICTIM_OWNER, VICTIM_GROUP))
+        entry = PastEviction(
+            time=time,
+            until=time,
+            reason=evicted.reason,
+            message=MEANINGS[evicted.reason],
+            made_room_for=whom.as_a(winner.kind),
+            preemptor=preemptor.metadata.uid,
+            pods=(
+                EvictedPod(name=pod.key.name, uid=pod.metadata.uid, node=pod.spec.node_name, owner=owner, group=group),
+            ),
+        )
+        key = history_key(pod.key.namespace, workload)
+        new = EvictionRecord(ObjectMeta(name=key.name, namespace=key.namespace), EvictionRecordSpec(job=workload))
+        record = api.get(EvictionRecord, key) or with_uid(new)
+        api.put(replace(record, status=EvictionRecordStatus(PodEvicted(entry).applied_to(record.status.history))))
 
     @property
     def _now(self) -> str:
