@@ -71,7 +71,7 @@ def shown_state(entry: DeviceEntry, *, is_partial: bool) -> str:
     """Return the state of a published device as pages name it. Who sees few claims cannot know that it is free."""
     if entry.state == FREE:
         return UNKNOWN if is_partial else STRANDED if entry.stranded else FREE
-    return entry.state
+    return BROKEN if entry.broken else entry.state
 
 
 def most_parts(entries: Iterable[DeviceEntry], most_cells: int) -> int:
@@ -97,7 +97,7 @@ def cell_grid(entries: Sequence[DeviceEntry], most: int, *, is_partial: bool, co
 
 def _drawn(unit: Sequence[DeviceEntry], free: str) -> Iterator[Drawing]:
     def idle(entry: DeviceEntry) -> CellPart:
-        return CellPart(entry, BROKEN if entry.broken else shown_state(entry, is_partial=free == UNKNOWN))
+        return CellPart(entry, shown_state(entry, is_partial=free == UNKNOWN))
 
     first = unit[0]
     if first.published is None:

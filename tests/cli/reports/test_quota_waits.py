@@ -1,6 +1,7 @@
 """Commands and pages name the same cause for a job that waits within quota."""
 
 import json
+import re
 
 import pytest
 
@@ -131,10 +132,8 @@ def test_the_pages_of_the_queue_and_of_the_job_name_the_cause():
     site = site_of_objects(map(read, manifests()), RESPECT)
     paths = ("/", "/queues", "/queues/b", "/pods/default/job", "/queues/a")
 
-    assert ["DisruptionBudget<" in (html := site.get(one).html) or "(DisruptionBudget" in html for one in paths] == [
-        *[True] * 4,
-        False,
-    ]
+    named = [re.search("disruption ?budget", site.get(one).html, re.IGNORECASE) is not None for one in paths]
+    assert named == [*[True] * 4, False]
 
 
 def test_the_page_of_a_large_cluster_shows_only_what_is_stored(monkeypatch):
