@@ -231,12 +231,6 @@ spec:
                           For such a job, the time up to which it is not expected to start, if that is known.
                         type: string
                         format: date-time
-                      tooLarge:
-                        description: Why it would not fit even on empty nodes. Only the first 100 jobs are checked.
-                        type: string
-                      excess:
-                        description: The quota or limit that it exceeds by itself. The same jobs are checked.
-                        type: string
                       aboveQuota:
                         description: The quota that has no room for it. The same jobs are checked.
                         type: string

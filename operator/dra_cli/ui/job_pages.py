@@ -20,8 +20,8 @@ from dra_reports.listings.job_list.eviction_risks import eviction_risk
 from dra_reports.listings.job_list.workload_rows import queue_test
 from dra_reports.listings.job_summaries import FAULTY_DEVICE, job_summaries
 from dra_reports.listings.volume_claims import volume_rows
-from dra_reports.listings.wait_causes import reason_title
 from dra_reports.snapshots.written_state import has_queues
+from dra_reports.waits.causes import reason_title
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.protection import class_protects

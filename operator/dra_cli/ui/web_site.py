@@ -52,7 +52,7 @@ class WebSite:
         self.snapshot = snapshot
         self.root = root
         self.source = source or snapshot.source
-        self.is_live = is_live
+        self.is_live = snapshot.is_live = is_live
         self.notices: Sequence[PageNotice] = ()
         self.version = 0
         """Grows with each change of the snapshot or the notices."""

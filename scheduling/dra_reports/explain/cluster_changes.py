@@ -8,14 +8,12 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_reports.explain.job_trial import Edit, JobTrial, TrialChange
+from dra_reports.explain.lasting_refusals import is_only_busy, level_of, unserved_resources
 from dra_reports.explain.node_rows import NodeGroup
 from dra_reports.explain.own_changes import Proposal, RemedyKind, in_near_queue
-from dra_reports.explain.plain_causes import is_only_busy, level_of, unserved_resources
 from dra_reports.explain.request_counts import missing_of
-from dra_reports.status.queue_views import excess_text
 from dra_reports.status.waiting_jobs import lacks_queue
 from dra_reports.text.blocks import span_text
-from dra_scheduling.allocation.claims.pod_claims import awaited_templates
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, Ceiling
 from dra_scheduling.cluster import Cluster
@@ -26,7 +24,7 @@ from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, absent_template
+from dra_scheduling.jobs.remedies import MissingQueue
 from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import ObjectMeta
@@ -65,11 +63,6 @@ def missing_queue(cluster: Cluster, pod: Pod) -> MissingQueue | None:
     return MissingQueue.of(cluster.jobs, pod) if is_missing else None
 
 
-def missing_template(cluster: Cluster, pod: Pod) -> MissingTemplate | None:
-    """Return a template that the pod still needs a claim from."""
-    return absent_template(awaited_templates(pod), cluster.inventory.claim_templates)
-
-
 def old_replicas_first(trial: JobTrial) -> Iterator[Proposal]:
     """Yield the `maxUnavailable` with which a rollout makes room for its new replica."""
     found = stalled_rollout(trial.cluster, trial.lead, lambda pods: trial.fits(TrialChange(ended=pods)))
@@ -100,12 +93,6 @@ def _allowing_all(budget: PodDisruptionBudget, pods: int) -> PodDisruptionBudget
     # A status that is behind its spec allows nothing.
     status = replace(budget.status, disruptions_allowed=pods, observed_generation=budget.metadata.generation)
     return replace(budget, status=status)
-
-
-def own_excess(trial: JobTrial) -> str:
-    """Return in words a quota or limit that is too low for the gang even in an empty queue, else nothing."""
-    cluster, job = trial.cluster, trial.cluster.jobs.job_of(trial.lead)
-    return excess_text(cluster, job, trial.pods) if job.is_gang else ""
 
 
 def higher_limits(trial: JobTrial) -> Iterator[Proposal]:
@@ -279,7 +266,11 @@ def refusal_when_idle(cluster: Cluster, pod: Pod, effort: int) -> Unschedulable 
         return None
     with cluster.statement():
         cluster.holds.lift(list(cluster.holds))
-        refusal = trial.placement(Room("", _jobs_on(trial, list(cluster.nodes))).change).refusal
+        others, job = _jobs_on(trial, list(cluster.nodes)), cluster.jobs.job_of(pod)
+        if not (job.is_one_run or cluster.jobs.serves(pod)):
+            # The pods of a sweep take turns.
+            others[job.key] = cluster.jobs.placed(job)
+        refusal = trial.placement(Room("", others).change).refusal
     return refusal if isinstance(refusal, Unschedulable) else None
 
 

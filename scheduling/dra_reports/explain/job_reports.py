@@ -22,7 +22,7 @@ from dra_reports.listings.job_list.missing_pods import MissingPods, why_missing
 from dra_reports.listings.queue_positions import bounded_positions
 from dra_reports.snapshots.known_uids import with_known_names
 from dra_reports.snapshots.snapshot import Snapshot
-from dra_reports.snapshots.written_state import written_reason
+from dra_reports.snapshots.written_state import reported_pod, written_reason
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -148,8 +148,7 @@ def _with_wait(snapshot: Snapshot, report: JobReport, pending: Sequence[Pod]) ->
     cluster, now, kept = snapshot.cluster, snapshot.now, snapshot.kept(_prepared)
     is_small = len(cluster.placements.pods) + len(cluster.nodes) <= MOST_SEARCHED_OBJECTS
     is_searched = is_small and not snapshot.is_partial
-    reported = (pod for pod in pending if written_reason([pod]))
-    pod = most_telling(kept, pending) if is_searched else next(reported, pending[0])
+    pod = most_telling(kept, pending) if is_searched else reported_pod(pending)
     if snapshot.is_partial:
         line, explanation = published_position_row(snapshot, pod), None
     else:

@@ -7,7 +7,7 @@ import msgspec
 
 from dra_reports.explain.request_counts import RequestCount, counts_on, missing_of, progress_of
 from dra_reports.explain.shared_cache import ExplainCache
-from dra_reports.status.wait_messages import NOT_WANTED
+from dra_reports.waits.causes import NOT_WANTED
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import grouped_by

@@ -13,6 +13,7 @@ from dra_reports.snapshots.written_state import published, published_queue, writ
 from dra_reports.status.position_format import SHOWN_NODES
 from dra_reports.status.queue_positions import QueuePositions, passed_over, stored_position
 from dra_reports.status.waiting_jobs import ordering_queue
+from dra_reports.waits.phrases import line_of
 from dra_scheduling.basics.refusals import did_you_mean, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
@@ -20,6 +21,7 @@ from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.crds.podgroups import PriorityClass, QueuePosition
+from dra_scheduling.model.metadata.wait_reason import stored_reason
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, figure
 from dra_scheduling.queues.users import User
@@ -92,7 +94,7 @@ def published_position_row(snapshot: Snapshot, pod: Pod) -> PositionRow | None:
     listed, queue = published(snapshot).jobs.get(job.key), published_queue(snapshot, job)
     if listed is None or queue is None or (place := written_position(snapshot, job.key)) is None:
         return written_position_row(snapshot.cluster, pod, snapshot.now)
-    never = listed.excess or listed.too_large
+    never = line_of(stored) if (stored := stored_reason(pod)) and not stored.can_wait else ""
     too_far = listed.is_beyond_forecast and _beyond_forecast(listed.not_before, snapshot.now)
     why_none = f"no expected start: {never}" if never else too_far or _NO_ROOM
     text = _expected(place.expected_start, snapshot.now) or why_none

@@ -16,27 +16,18 @@ from dra_reports.explain.cluster_changes import (
     higher_limits,
     maintenance_cause,
     missing_queue,
-    missing_template,
     nearest_room,
-    own_excess,
     refusal_when_idle,
 )
 from dra_reports.explain.explain_pod import Explanation, as_the_loop_has_it, class_of
 from dra_reports.explain.hold_rows import why_it_is_held
 from dra_reports.explain.job_rows import has_victims, promise_text, victims_after
 from dra_reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial, TrialChange
-from dra_reports.explain.node_rows import NodeGroup, ResourceServer, node_groups
+from dra_reports.explain.lasting_refusals import as_refused, is_only_busy, level_of, unserved_everywhere
+from dra_reports.explain.node_rows import NodeGroup, node_groups
 from dra_reports.explain.node_source import Who, no_new_node
 from dra_reports.explain.other_schedulers import contesting_scheduler
 from dra_reports.explain.own_changes import RemedyKind, flavor_cause, near_queue, own_nodes_step, with_new_claims
-from dra_reports.explain.plain_causes import (
-    EACH_POD,
-    gang_cause,
-    is_only_busy,
-    level_of,
-    nodes_cause,
-    unserved_resources,
-)
 from dra_reports.explain.position_rows import PositionRow
 from dra_reports.explain.quota_waits import quota_wait_of
 from dra_reports.explain.shared_cache import ExplainCache, explain_cache
@@ -45,7 +36,6 @@ from dra_reports.listings.eviction_rows import SHOWN
 from dra_reports.listings.instance_type_tables import reasons_text
 from dra_reports.listings.job_list.overruns import OVERRUN_TEXT, has_overrun, idle_text, idleness
 from dra_reports.listings.queue_states import use_text
-from dra_reports.listings.wait_causes import asked_devices, cause_of
 from dra_reports.snapshots.known_uids import with_known_names
 from dra_reports.snapshots.snapshot import Snapshot
 from dra_reports.snapshots.written_state import (
@@ -55,33 +45,32 @@ from dra_reports.snapshots.written_state import (
     published_queue,
     why_no_position,
     written_reason,
+    written_wait,
 )
 from dra_reports.status.binding_quota import above_quota_text
 from dra_reports.status.fault_messages import faulty_nodes_text, lost_to_faults
-from dra_reports.status.group_status import INCOMPLETE, group_report
+from dra_reports.status.group_status import INCOMPLETE, PENDING, group_report
 from dra_reports.status.partial_jobs import partial_job
-from dra_reports.status.wait_messages import in_other_shard
-from dra_scheduling.allocation.claims.validation import CLASS_MISSING
-from dra_scheduling.basics.refusals import Refusal, did_you_mean, in_short
+from dra_reports.waits.causes import BEING_BOUND, GANG, INSUFFICIENT, plain_reason
+from dra_reports.waits.phrases import EACH_POD, ONE_POD, line_of, sentence_of
+from dra_reports.waits.verdicts import OF_LIMITS, in_other_shard, verdict_on
+from dra_scheduling.allocation.refusals import NOT_ENOUGH
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, did_you_mean, in_short
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.charges.device_measure import alternatives_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.attempts.lost_room import written_loss
+from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS, other_members
 from dra_scheduling.cycle.attempts.stalled_rollouts import StalledRollout
 from dra_scheduling.cycle.attempts.yielding import yield_text
-from dra_scheduling.cycle.nodes.nomination_messages import WaitFor, stored_nomination
+from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED, combine
+from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
-from dra_scheduling.gangs.empty_nodes import too_large
 from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
 from dra_scheduling.jobs.remedies import (
     UNCOUNTED_FRACTION,
     MissingQueue,
-    MissingTemplate,
-    UnservedResource,
     has_uncounted_fraction,
     job_at_risk,
 )
@@ -91,15 +80,16 @@ from dra_scheduling.model.crds.bind_faults import KEEP_FAILING
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.events import BIND_FAILED
-from dra_scheduling.model.node_faults import mark_text
-from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason, stored_reason
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions import DEVICES_AS_PROMISED, LABELS_AS_PROMISED
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.provisioning.gangs.waiting import awaits_node_for_victims
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import unused_nodes_for
-from dra_scheduling.queues.queue_tree import NO_QUEUE
-from dra_scheduling.queues.quota_waits import QuotaWait, stored_cause
-from dra_scheduling.state.assignments import Refused
+from dra_scheduling.provisioning.result import unplaced
+from dra_scheduling.queues.queue_tree import INVALID_QUEUE
+from dra_scheduling.queues.quota_waits import QuotaWait, QuotaWaitCause
+from dra_scheduling.state.assignments import Refused, Unschedulable, Waiting
 from dra_scheduling.state.gang_refusals import ObstacleKind
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, EvictionSettings, Prefer
 
@@ -107,15 +97,10 @@ UNDECIDED = "the scheduler has not decided yet"
 UNKNOWN_START, UNTIL_MENDED = "unknown", "not before that is changed"
 ONCE_FREE = "once that room is free"
 NOT_ON_THESE_NODES = "not on the nodes as they are"
-MISTAKES = frozenset(
-    {
-        "RunTimeTooLong",
-        *("ClaimMissing", "ClaimUnnamed", "ClaimOfAnotherQueue", "DeviceClassMissing", "AdminAccessNotAllowed"),
-        *("QueueInvalid", "PodGroupInvalid", "InvalidPodRule", "FractionNotSupported", "UnknownField"),
-        *("VolumeClaimNotFound", "VolumeClaimUnusable", "QueuePaused", "QueueNotAllowed"),
-    }
-)
-"""The reasons that hold on every node until somebody changes an object."""
+ONCE_READY = "when its new node is ready"
+_STARTS = {WaitOutlook.NEEDS_CHANGE: UNTIL_MENDED, WaitOutlook.NEEDS_OTHER_NODES: NOT_ON_THESE_NODES}
+_PLACED = (NOMINATED, WAITING_FOR_VICTIMS)
+_OF_ROOM = (NOT_ENOUGH, INSUFFICIENT, GANG, NODE_RESERVED)
 NO_REMEDY = "no single change that was tried lets it start"
 NODE_ON_OFFER = "; a NodePool offers a node that would take the pod"
 RIVALS = "other waiting jobs may come first"
@@ -137,6 +122,8 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
 
     subject: str
     cause: str
+    reason: str = PENDING
+    """The `cause` as the word that lists have."""
     start: str = UNKNOWN_START
     remedies: tuple[Remedy, ...] = ()
     is_for_next_pod: bool = False
@@ -150,6 +137,9 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
     """Its queue and what that holds, for a user who may not list the Queues."""
     details: str = ""
     """For that user, the scheduler's whole message, unless that is the `cause`."""
+
+    fits_on: str = ""
+    """The nodes that would take it at the scheduler's next attempt."""
 
     @property
     def may_wait(self) -> bool:
@@ -197,7 +187,9 @@ def summary_in(
     summary = replace(summary, within_quota=quota_wait_of(snapshot, pod, may_search=may_search))
     summary = _with_quota_remedy(_until_unprotected(summary, found.line))
     if snapshot.shard and (mistake := in_other_shard(cluster, pod, snapshot.shard.scope.other_shard_of)):
-        return replace(summary, cause=mistake.cause, start=UNTIL_MENDED, first_step=mistake.remedy)
+        return replace(
+            summary, cause=mistake.cause, reason=INVALID_QUEUE, start=UNTIL_MENDED, first_step=mistake.remedy
+        )
     ignored = ignored_keys(snapshot, pod)
     if QUEUE_LABEL in ignored and missing_queue(cluster, pod) == MissingQueue(DEFAULT_QUEUE):
         key = ignored.pop(QUEUE_LABEL)
@@ -206,50 +198,42 @@ def summary_in(
 
 
 def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
-    cluster, line = snapshot.cluster, found.line
-    if bind := awaited_bind(snapshot, [found.pod]):
-        return WaitSummary(subject="", cause=bind.message, start="once that wait is over")
-    written, job = written_reason([found.pod]), cluster.jobs.job_of(found.pod)
-    message = with_known_names(snapshot, written.message) or written.reason if written else UNDECIDED
-    _, brief = cause_of(
-        written.reason if written else "", message, lambda: True, partial(asked_devices, cluster, found.pod)
-    )
-    who = EACH_POD if sum(map(cluster.is_pending, cluster.jobs.members(job))) > 1 else "it"
-    cause = f"{who} {brief}{_own_choice(found.pod)}" if brief.startswith("needs ") else message
-    start, step = _start(line) if line else f"{UNKNOWN_START}; {why_no_position(snapshot, job)}", ""
+    cluster, line, pod = snapshot.cluster, found.line, found.pod
+    if bind := awaited_bind(snapshot, [pod]):
+        return WaitSummary(subject="", cause=bind.message, reason=BEING_BOUND, start="once that wait is over")
+    job, why = cluster.jobs.job_of(pod), written_wait(pod) or plain_reason(PENDING, UNDECIDED)
+    cause = sentence_of(why, _who(pod, [pod, *other_members(cluster, pod)])) or why.cause
+    start, step = _start(line) if line else f"{UNKNOWN_START}; {why_no_position(snapshot, job)}", why.remedy
     name, queue = job.charged_queue if has_queues(snapshot) else "", published_queue(snapshot, job)
-    listed, above = published(snapshot).jobs.get(job.key), ""
-    if stored_nomination(message):
-        start = _start(line) if line and line.expected_start else ONCE_FREE
-    elif line and line.expected_start:
-        step, above = JUST_WAIT, listed.above_quota if listed else ""
-    elif listed and listed.excess:
-        cause, start, step = listed.excess, UNTIL_MENDED, "ask for less, or have an administrator raise that"
-    elif listed and listed.too_large:
-        cause = listed.too_large + _own_choice(found.pod)
-        start, step = NOT_ON_THESE_NODES, "ask for less, or for other hardware"
-    elif obstacle := stored_cause(message):
-        step = obstacle.remedy
-    elif written and written.reason in {*MISTAKES, NO_QUEUE}:
-        start = UNTIL_MENDED
-        known = {one for _, one in published(snapshot).queues} if written.reason == NO_QUEUE else set()
-        message = cause = message + did_you_mean(job.queue, known - {job.queue})
-    elif listed and (above := listed.above_quota) and cause != message:
+    listed = published(snapshot).jobs.get(job.key)
+    above = listed.above_quota if listed and why.can_wait and why.cause not in _PLACED else ""
+    is_expected = bool(line and line.expected_start)
+    if why.cause in _PLACED:
+        start = start if is_expected else ONCE_READY if why.cause == NOMINATED else ONCE_FREE
+    elif not why.can_wait:
+        start, known = _STARTS[why.outlook], {one for _, one in published(snapshot).queues}
+        cause += did_you_mean(job.queue, known - {job.queue}) if why.cause == INVALID_QUEUE else ""
+    elif is_expected:
+        step = JUST_WAIT
+    elif why.within_quota in QuotaWaitCause:
+        step = QuotaWaitCause(why.within_quota).remedy
+    elif above and why.cause in _OF_ROOM:
         smaller = "" if queue and queue.quota == "0" else "ask for less at once, or "
         step = f"to start sooner, {smaller}have an administrator raise the quota"
-    state = f"{name}, which {use_text(queue)}" if name and queue and queue.quota else name
-    details = "" if cause == message else cluster.jobs.named(message, job.key.namespace)
-    return WaitSummary(
-        subject="", cause=cause, start=start, first_step=step, above_quota=above, queue=state, details=details
+    message = written.message if (written := written_reason([pod])) else ""
+    details = (
+        "" if message == why.detail else cluster.jobs.named(with_known_names(snapshot, message), pod.key.namespace)
     )
-
-
-def _own_choice(pod: Pod) -> str:
-    """Return how the pod narrows its nodes, as the end of a cause. The scheduler's message is about those alone."""
-    if labels := ", ".join(f"{key}={value}" for key, value in sorted(pod.spec.node_selector.items())):
-        return f". Its nodeSelector allows only nodes with {labels}"
-    has_affinity = pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution is not None
-    return ". Only nodes that meet its required node affinity count" if has_affinity else ""
+    return WaitSummary(
+        subject="",
+        cause=with_known_names(snapshot, cause + (why.no_new_node and f". No new node: {why.no_new_node}")),
+        reason=why.cause,
+        start=start,
+        first_step=step,
+        above_quota=above,
+        queue=f"{name}, which {use_text(queue)}" if name and queue and queue.quota else name,
+        details=details,
+    )
 
 
 def _until_unprotected(summary: WaitSummary, line: PositionRow | None) -> WaitSummary:
@@ -274,7 +258,7 @@ def without_scheduler(summary: WaitSummary, absence: str) -> WaitSummary:
     """Return the summary for a cluster in which no scheduler runs."""
     if summary.start != NEXT_ATTEMPT:
         return replace(summary, warnings=(f"{absence}; see `dra doctor`", *summary.warnings))
-    cause = f"{summary.cause.partition('; ')[0]}, but {absence}"
+    cause = f"it fits on {summary.fits_on} now, but {absence}"
     return replace(summary, cause=cause, start="once a scheduler runs", first_step="see `dra doctor`")
 
 
@@ -286,7 +270,7 @@ def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
     loss = _loss(cluster, gang) if gang.key in cluster.jobs.groups else ""
     # A refusal is the cause already.
     is_uncounted = not cluster.jobs.kueue.refuses_fractions and has_uncounted_fraction(cluster.jobs, pod)
-    losing = (written := written_reason([pod])) and written_loss(written.message)
+    losing = (stored := stored_reason(pod)) and stored.lost_room
     is_over = cluster.run_limits.pods and has_overrun(cluster, (pod, *cluster.jobs.members(gang)))
     overrun = is_over and f"{cluster.jobs.name_of(gang.key)} {OVERRUN_TEXT}"
     run = (pod, *cluster.jobs.members(gang)) if cluster.idle_jobs.pods and gang.is_one_run else (pod,)
@@ -329,8 +313,8 @@ def wait_summary(
             summary = _with_supply(_tried(trial, found, _groups(kept, found), eviction), trial, found, now)
             summary = _or_waiting(summary, found.line)
             rollout = cluster.jobs.rollouts.of(pod)
-            if rollout and rollout.is_under_way and (cause := StalledRollout(rollout).cause) not in summary.cause:
-                summary = replace(summary, cause=f"{summary.cause}; {cause}")
+            if rollout and rollout.is_under_way:
+                summary = replace(summary, cause=f"{summary.cause}; {StalledRollout(rollout).cause}")
     return _named(cluster, pod, summary)
 
 
@@ -391,10 +375,12 @@ def _named(cluster: Cluster, pod: Pod, summary: WaitSummary) -> WaitSummary:
 def _awaited(cluster: Cluster, found: Explanation) -> WaitSummary | None:
     """Return the summary of a pod whose place is decided."""
     if promise := promise_text(cluster, found.pod):
-        return WaitSummary(subject="", cause=promise[0].lower() + promise[1:], start=ONCE_FREE)
+        return WaitSummary(
+            subject="", cause=promise[0].lower() + promise[1:], reason=WAITING_FOR_VICTIMS, start=ONCE_FREE
+        )
     if claim := nominated_nodeclaim(cluster, found.pod):
-        cause = f"it {found.outcome}" if found.outcome.startswith("waits") else f"it waits for NodeClaim {claim.name}"
-        return WaitSummary(subject="", cause=cause, start="when its new node is ready")
+        cause = f"it {found.outcome}" if found.brief_outcome else f"it waits for NodeClaim {claim.name}"
+        return WaitSummary(subject="", cause=cause, reason=NOMINATED, start=ONCE_READY)
     return None
 
 
@@ -409,67 +395,84 @@ def _groups(kept: ExplainCache, found: Explanation) -> Sequence[NodeGroup]:
 
 def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], eviction: EvictionSettings) -> WaitSummary:
     cluster, effort, placement = trial.cluster, trial.effort, trial.placement()
-    if placement.assignments:
-        return _with_room(trial, found, placement)
-    will_evict = bool(found.job and found.job.victims) and eviction.mode is EvictionMode.ON
-    if cooling := awaited_cooldowns(trial, has_victims=will_evict):
-        return _in_cooldown(trial, cooling)
-    written = written_reason([found.pod])
-    if mistake := _mistake(cluster, found.pod, groups):
-        near = near_queue(cluster, mistake.queue) if isinstance(mistake, MissingQueue) else ""
-        cause = f"{mistake.cause}, but {near} does" if near else mistake.cause
-        summary = WaitSummary(subject="", cause=cause, start=UNTIL_MENDED, first_step=mistake.remedy)
-    elif written and stored_nomination(written.message) in {WaitFor.TERMINATING_PODS, WaitFor.OTHER_PODS}:
+    stored = written_wait(found.pod)
+    if stored and stored.cause in _PLACED and not placement.assignments:
         # Only the scheduler's plan knows whom the room is for.
-        return WaitSummary(subject="", cause=f"it {written.message}", start=ONCE_FREE)
-    else:
-        is_hopeless = bool(groups) and not any(is_only_busy(cluster, found.pod, one) for one in groups)
-        cause = _cause(trial, found, groups, placement, is_hopeless=is_hopeless)
-        if closed := maintenance_cause(trial):
-            cause = closed if is_hopeless else f"{closed}. Without that room, {cause}"
-        elif is_hopeless and (values := existing_labels(cluster, found.pod) or existing_values(cluster, groups)):
-            cause = f"{cause}. {values}"
-        cause = _with_faulty_nodes(cluster, found, cause)
-        step = "" if is_hopeless or not found.remedies else f"nodes are considered once {found.remedies[0]}"
-        if is_hopeless and all(one.view.shortage for one in groups):
-            step = next((one.text for one in with_new_claims(trial)), "")
-        step = _above_parallelism(cluster, found.pod) or step
-        start = _start_of(
-            found, eviction, lambda: NOT_ON_THESE_NODES if is_hopeless else _never(cluster, found, effort)
-        )
-        if awaits_node_for_victims(cluster, cluster.jobs.job_of(found.pod)):
-            start = "once the new nodes of its gang are ready, and victims have made room for the rest"
-        summary = WaitSummary(subject="", cause=cause, start=start, first_step=step)
-        summary = summary if is_hopeless else _with_excess(summary, trial)
-        if not (will_evict or found.reasons or summary.start in {UNTIL_MENDED, NOT_ON_THESE_NODES}):
-            summary = replace(summary, above_quota=above_quota_text(cluster, found.pod))
+        start = ONCE_READY if stored.cause == NOMINATED else ONCE_FREE
+        return WaitSummary(subject="", cause=sentence_of(stored, ONE_POD), reason=stored.cause, start=start)
+    if placement.assignments:
+        return replace(_with_room(trial, found, placement), reason=stored.cause if stored else PENDING)
+    will_evict = bool(found.job and found.job.victims) and eviction.mode is EvictionMode.ON
+    why = _present_reason(trial, found, groups, placement) or stored or plain_reason(PENDING, UNDECIDED)
+    if cooling := awaited_cooldowns(trial, has_victims=will_evict):
+        return replace(_in_cooldown(trial, cooling), reason=why.cause)
+    is_hopeless = bool(groups) and not any(is_only_busy(cluster, found.pod, one) for one in groups)
+    cause = _with_findings(trial, found, groups, why, is_hopeless=is_hopeless)
+    step = "" if is_hopeless or not found.remedies else f"nodes are considered once {found.remedies[0]}"
+    if why.outlook is WaitOutlook.NEEDS_CHANGE or why.cause == NOT_SERVED:
+        step = next((one.text for one in higher_limits(trial) if why.cause in OF_LIMITS), why.remedy)
+    elif mistakes := unserved_everywhere(cluster, groups):
+        step = mistakes[0].remedy
+    elif is_hopeless and all(one.view.shortage for one in groups):
+        step = next((one.text for one in with_new_claims(trial)), "")
+    never = partial(_never, cluster, found, effort, is_hopeless=is_hopeless)
+    start = _start_of(found, eviction, never) if why.can_wait else _STARTS[why.outlook]
+    if awaits_node_for_victims(cluster, cluster.jobs.job_of(found.pod)):
+        start = "once the new nodes of its gang are ready, and victims have made room for the rest"
+    summary = WaitSummary(subject="", cause=cause, reason=why.cause, start=start, first_step=step)
+    if not (will_evict or found.reasons or start in _STARTS.values()):
+        summary = replace(summary, above_quota=above_quota_text(cluster, found.pod))
     return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort, found.line)
 
 
-def _with_faulty_nodes(cluster: Cluster, found: Explanation, cause: str) -> str:
-    """Return the cause with the faulty nodes that would suit the pod, unless it is refused whatever the node."""
-    if found.reasons or not (names := lost_to_faults(cluster, found.pod)):
-        return cause
-    is_named = cause.endswith(tuple(mark_text(one) for name in names for one in cluster.faults.nodes[name]))
-    return cause if is_named and "faulty" in cause else f"{cause}; {faulty_nodes_text(cluster, names)}"
+def _present_reason(
+    trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], placement: JobPlacement
+) -> WaitReason | None:
+    """Return what the scheduler would store now. What it has stored may be minutes old."""
+    cluster, refusal, pod = trial.cluster, placement.refusal, found.pod
+    is_fitting = any(one.fits for one in groups)
+    if refusal is None and found.reasons:
+        kind = Unschedulable if found.reasons[0].reason in OF_LIMITS else Waiting
+        refusal = kind(pod=pod, message=reasons_text(found.reasons), reasons=found.reasons, wake=ClusterEvent.NOTHING)
+    elif refusal is None and not is_fitting:
+        refusal = as_refused(cluster, pod, groups)
+    if refusal is None:
+        return None
+    if found.supply and found.supply.refusals and isinstance(refusal, Refused):
+        refusal = combine(refusal, unplaced(pod, found.supply.refusals))
+    why = verdict_on(cluster, refusal).reason
+    # A gang's refusal is told to its first pod.
+    if not is_fitting or refusal.pod.key in {one.key for one in (pod, *other_members(cluster, pod))}:
+        return why
+    some = f"only some of its {len(trial.pods)} pending pods fit"
+    return WaitReason(cause=why.cause, detail=f"{some}: {why.detail}" if why.cause in OF_LIMITS else some)
 
 
-def _with_excess(summary: WaitSummary, trial: JobTrial) -> WaitSummary:
-    """Return the summary with the quota or limit that a gang exceeds by itself."""
-    if not (excess := own_excess(trial)):
-        return summary
-    step = summary.first_step or next((one.text for one in higher_limits(trial)), "")
-    return replace(summary, cause=excess, start=UNTIL_MENDED, first_step=step)
-
-
-def _above_parallelism(cluster: Cluster, pod: Pod) -> str:
-    """Return the remedy for a Job that never has as many pods as its gang needs, else nothing."""
-    job, batch_job = cluster.jobs.job_of(pod), cluster.jobs.batch_job_of(pod)
-    if batch_job is None or MIN_MEMBER_ANNOTATION not in batch_job.metadata.annotations or job.manager:
-        return ""
-    most = batch_job.spec.parallelism
-    is_above = not job.root.children and 0 < most < job.root.minimum
-    return f"lower {MIN_MEMBER_ANNOTATION} to {most}, or raise the Job's parallelism" if is_above else ""
+def _with_findings(
+    trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], why: WaitReason, *, is_hopeless: bool
+) -> str:
+    """Return the cause in a sentence, with what only asking every rule on every node shows."""
+    cluster, pod, who = trial.cluster, found.pod, _who(trial.lead, trial.pods)
+    cause = sentence_of(why, who)
+    if (
+        why.cause == INVALID_QUEUE
+        and (mistake := missing_queue(cluster, pod))
+        and (near := near_queue(cluster, mistake.queue))
+    ):
+        return f"{cause}, but {near} does"
+    is_open = is_hopeless and why.outlook is not WaitOutlook.NEEDS_OTHER_NODES
+    if is_open and (lasting := verdict_on(cluster, as_refused(cluster, pod, groups)).reason).cause != why.cause:
+        both = sentence_of(lasting, who), cause
+        cause = ". Besides, ".join(both if why.can_wait else reversed(both))
+    elif found.reasons and found.reasons[0].reason in OF_LIMITS and why.cause not in OF_LIMITS:
+        cause = f"{cause}. Besides, {reasons_text(found.reasons)}"
+    if closed := maintenance_cause(trial):
+        cause = closed if is_hopeless else f"{closed}. Without that room, {cause}"
+    elif is_hopeless and (values := existing_labels(cluster, pod) or existing_values(cluster, groups)):
+        cause = f"{cause}{'' if cause[-1] == '?' else '.'} {values}"
+    if not found.reasons and why.cause != "NodeFaulty" and (names := lost_to_faults(cluster, pod)):
+        cause = f"{cause}; {faulty_nodes_text(cluster, names)}"
+    return cause
 
 
 def _with_remedies(
@@ -513,8 +516,8 @@ def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> 
     if scheduler := contesting_scheduler(trial.cluster, placement.assignments):
         start = "once those pods are bound elsewhere or refused, or have made no progress for DRA_YIELD_SECONDS"
         return WaitSummary(subject="", cause=f"it fits on {nodes} now, but {yield_text(scheduler)}", start=start)
-    written = written_reason([found.pod])
-    if failure := _bind_failure(trial.cluster, found.pod, written):
+    written = written_wait(found.pod)
+    if failure := _failed_binds(trial.cluster, found.pod, written):
         step = "if that goes on, mend its cause; the pod's Events BindFailed list the attempts"
         cause = f"it fits on {nodes} now, but {failure}"
         return WaitSummary(subject="", cause=cause, start=ONCE_BOUND, first_step=step)
@@ -523,17 +526,17 @@ def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> 
     if is_later or (not trial.starts() and not trial.is_spent):
         cause = f"there is room on {nodes}, but {RIVALS}"
         return WaitSummary(subject="", cause=cause, start=_start(found.line))
-    last = f"the scheduler last wrote: {written.message}" if written and written.message else UNDECIDED
-    return WaitSummary(subject="", cause=f"it fits on {nodes} now; {last}", start=NEXT_ATTEMPT)
+    last = f"the scheduler last wrote: {line_of(written)}" if written and written.detail else UNDECIDED
+    return WaitSummary(subject="", cause=f"it fits on {nodes} now; {last}", start=NEXT_ATTEMPT, fits_on=nodes)
 
 
-def _bind_failure(cluster: Cluster, pod: Pod, written: PodCondition | None) -> str:
+def _failed_binds(cluster: Cluster, pod: Pod, written: WaitReason | None) -> str:
     """Return in words how the pod's binds have failed. A trial does not know which nodes that has closed to it."""
     reason = cluster.placements.bind_failure(pod)
-    if written and KEEP_FAILING in written.message:
-        return f"{KEEP_FAILING}, the last with: {reason}" if reason else f"the scheduler last wrote: {written.message}"
+    if written and written.has_failing_binds:
+        return f"{KEEP_FAILING}, the last with: {reason}" if reason else f"the scheduler last wrote: {line_of(written)}"
     # A plain pod has no BindRequest.
-    reason = reason or (written.message if written and written.reason == BIND_FAILED else "")
+    reason = reason or (written.detail if written and written.cause == BIND_FAILED else "")
     return reason and f"its last bind failed: {reason}"
 
 
@@ -548,64 +551,15 @@ def _in_cooldown(trial: JobTrial, cooling: Sequence[Hold]) -> WaitSummary:
     return WaitSummary(subject="", cause=cause, start=start if is_first else f"{start}, but {RIVALS}")
 
 
-def _mistake(
-    cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup]
-) -> MissingQueue | MissingTemplate | UnservedResource | None:
-    served = {one.resource for group in groups for one in group.view.served if one.server is not ResourceServer.NOBODY}
-    unserved = (one for one in unserved_resources(cluster, groups) if one.resource not in served)
-    return missing_queue(cluster, pod) or missing_template(cluster, pod) or next(unserved, None)
-
-
-def _class_hint(cluster: Cluster, found: Explanation) -> str:
-    if not any(one.reason == CLASS_MISSING for one in found.reasons):
-        return ""
-    requests = (one for claim in cluster.claims.of_pod(found.pod) for one in claim.spec.devices.requests)
-    names = (one.device_class_name for request in requests for _, one in alternatives_of(request))
-    known = cluster.classes.classes
-    return next((did_you_mean(name, known) for name in names if name not in known), "")
-
-
-def _cause(
-    trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], placement: JobPlacement, *, is_hopeless: bool
-) -> str:
-    cluster, pod, refusal = trial.cluster, found.pod, placement.refusal
-    fitting = next((one.view for one in groups if one.fits), None)
-    if found.reasons:
-        own = reasons_text(found.reasons) + _class_hint(cluster, found)
-        return f"{nodes_cause(cluster, pod, groups, _who(trial))}. Besides, {own}" if is_hopeless else own
-    is_of_pod = refusal and fitting is None and refusal.reasons and not refusal.reasons[0].nodes
-    if refusal is not None and (is_of_pod or not isinstance(refusal, Refused)):
-        more = _of_nodes(trial, pod, groups) if is_hopeless else ""
-        return f"{refusal.message}. Besides, {more}" if more and not more.endswith(refusal.message) else refusal.message
-    is_reserved = any(each.reason == NODE_RESERVED for one in groups for each in one.view.refusals)
-    if (size := too_large(cluster, pod) if is_reserved and not is_hopeless else None) or fitting is None:
-        return size.text("it") if size else _of_nodes(trial, pod, groups)
-    if refusal is None:
-        written = written_reason([pod])
-        return written.message if written else UNDECIDED
-    if refusal.gang is not None:
-        return gang_cause(refusal.gang, fitting)
-    is_by_queue = refusal.reasons and refusal.reasons[0].queue
-    return f"only some of its {len(trial.pods)} pending pods fit" + (f": {refusal.message}" if is_by_queue else "")
-
-
-def _of_nodes(trial: JobTrial, pod: Pod, groups: Sequence[NodeGroup]) -> str:
-    if not groups:
-        return "the cluster has no nodes"
-    cause = nodes_cause(trial.cluster, pod, groups, _who(trial))
-    limits = (each.message for one in groups for each in one.view.refusals if each.reason in {OVER_LIMIT, OVER_QUOTA})
-    return cause if (limit := next(limits, "")) in cause else f"{cause}. On some nodes, {limit}"
-
-
-def _who(trial: JobTrial) -> str:
-    pods, spec = [one for one in trial.pods if not is_stand_in(one)], trial.lead.spec
+def _who(lead: Pod, every: Sequence[Pod]) -> str:
+    pods, spec = [one for one in every if not is_stand_in(one)], lead.spec
     if len(pods) == 1:
-        return "it"
+        return ONE_POD
     wanted = [one.resources for one in spec.containers], spec.resource_claims
     are_equal = all(
         ([each.resources for each in one.spec.containers], one.spec.resource_claims) == wanted for one in pods
     )
-    return EACH_POD if are_equal else f"pod {trial.lead.key.name}"
+    return EACH_POD if are_equal else f"pod {lead.key.name}"
 
 
 def _start(line: PositionRow | None) -> str:
@@ -614,10 +568,10 @@ def _start(line: PositionRow | None) -> str:
     return "; ".join(filter(None, (line.start or UNKNOWN_START, f"position {line.place}", line.reserved, line.behind)))
 
 
-def _never(cluster: Cluster, found: Explanation, effort: int) -> str:
-    """Return the start of a job that the end of all others would not help, else nothing."""
-    if any(one.reason in MISTAKES for one in found.reasons):
-        return UNTIL_MENDED
+def _never(cluster: Cluster, found: Explanation, effort: int, *, is_hopeless: bool) -> str:
+    """Return the start of a job of which only a trial shows that the end of all others would not help, else nothing."""
+    if is_hopeless:
+        return NOT_ON_THESE_NODES
     if (refusal := refusal_when_idle(cluster, found.pod, effort)) is None:
         return ""
     if any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in refusal.reasons):

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from dra_reports.listings.fault_rows import FaultRecord, fault_records
 from dra_reports.snapshots.known_uids import with_known_names
 from dra_reports.snapshots.snapshot import Snapshot
-from dra_reports.snapshots.written_state import written_reason, written_state
+from dra_reports.snapshots.written_state import reported_pod, written_reason, written_state
 from dra_reports.status.fault_messages import NOT_HEALTHY, TAINTED
 from dra_reports.status.group_status import (
     BEING_BOUND,
@@ -87,7 +87,7 @@ def gang_states(cluster: Cluster, waiting: Mapping[ObjectKey, PodCondition]) -> 
 
 def state_of_pods(cluster: Cluster, job: Job, pending: Sequence[Pod]) -> GangState:
     """Return a waiting job that has no PodGroup: a lone pod, or pods that only share an owner."""
-    member, why = cluster.jobs.membership(pending[0]), written_reason(pending) or UNDECIDED
+    member, why = cluster.jobs.membership(pending[0]), written_reason([reported_pod(pending)]) or UNDECIDED
     owner = member.owner if member else pending[0].metadata.controller
     return replace(
         _state(job.key, job, why.reason, why.message),

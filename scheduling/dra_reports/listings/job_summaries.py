@@ -3,43 +3,40 @@
 from bisect import bisect_left, insort
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import partial
 from operator import attrgetter
 from typing import NamedTuple
 
 from dra_reports.listings.gang_states import job_state
 from dra_reports.listings.job_list.stalled_pods import outage_text
-from dra_reports.listings.selected_devices import Selectors, claim_selectors, extended_selectors, selected_devices
-from dra_reports.listings.wait_causes import BEING_BOUND, PendingCause, asked_devices, cause_of
 from dra_reports.snapshots.known_uids import with_known_names
 from dra_reports.snapshots.snapshot import Snapshot
-from dra_reports.snapshots.written_state import awaited_bind, published, written_reason
+from dra_reports.snapshots.written_state import awaited_bind, reported_pod, written_wait
 from dra_reports.status.fault_messages import fault_condition
-from dra_reports.status.group_status import PENDING, SCHEDULED
+from dra_reports.status.group_status import PASSING_REASONS, PENDING, SCHEDULED
+from dra_reports.waits.causes import BEING_BOUND, PendingCause, pending_cause, plain_reason
+from dra_reports.waits.phrases import line_of
 from dra_scheduling.basics.mappings import exchange, grouped, move_member
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.nodes.nomination_messages import stored_nomination
 from dra_scheduling.jobs.job import LONE_POD, POD_GROUP, Job, JobKey
 from dra_scheduling.jobs.job_names import WorkloadName
 from dra_scheduling.jobs.staleness import progress, stale_parts
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.conditions import Condition, condition_of
-from dra_scheduling.model.crds.queue_views import QueueView
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
+from dra_scheduling.model.metadata.wait_reason import stored_reason
 from dra_scheduling.model.pods import Node, Pod, claim_keys
-from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
 
 WAITING, RUNNING, FINISHED, FAILED, WITHOUT_PODS = PHASES = ("waiting", "running", "finished", "failed", "empty")
 MOST_INSERTED = 500
 FAULTY_DEVICE, NODE_DOWN = "Faulty device", "Node is down"
 _RANK = attrgetter("rank")
-TOO_LARGE = PendingCause("TooLarge", "Too large for the nodes", "bad")
 
 
 class JobSummary(NamedTuple):
@@ -200,7 +197,7 @@ class JobSummaries:
         group = self._cluster.jobs.groups.get(key) if self._snapshot.is_partial else None
         return None if group is None else condition_of(group.status.conditions, DEVICE_FAULT)
 
-    def _note(self, kind: type, key: ObjectKey, before: object, now: object) -> None:
+    def _note(self, kind: type, key: ObjectKey, _: object, now: object) -> None:
         if kind is Pod and (now is not None or key in self.of_pod):
             self._stale_pods.add(key)
         elif kind is Pod:
@@ -209,9 +206,6 @@ class JobSummaries:
         elif isinstance(now, KubernetesEvent) and self._snapshot.is_partial:
             job = self.of_pod.get(ObjectKey(key.namespace, now.involved_object.name))
             self._stale_jobs.update([job] if job is not None and job in self.waiting else ())
-        elif kind is QueueView and self._snapshot.is_partial:
-            listed = (job for one in (before, now) if isinstance(one, QueueView) for job in one.status.jobs)
-            self._stale_jobs.update(JobKey(key.namespace, one.name, one.kind) for one in listed if one.too_large)
         elif (group := JobKey(*key, KIND_NAMES.get(kind, ""))) in self.by_key:
             # No watcher of the cluster reports a change of a group's conditions alone.
             self._stale_jobs.add(group)
@@ -273,37 +267,17 @@ class JobSummaries:
 
     def _why(self, key: JobKey, pending: Sequence[Pod]) -> tuple[PendingCause, str]:
         if bind := awaited_bind(self._snapshot, pending):
-            return BEING_BOUND, bind.message
-        state, written = job_state(self._snapshot, key), written_reason(pending)
-        if state is not None and state.status not in {SCHEDULED, PENDING}:
-            reason, message = state.status, state.message
-        else:
-            reason, message = (written.reason or PENDING, written.message) if written else (PENDING, "")
-        listed = published(self._snapshot).jobs.get(key) if self._snapshot.is_partial else None
-        # The pod hears of its new node before the view does.
-        if listed and listed.too_large and not (written and stored_nomination(written.message)):
-            return TOO_LARGE, listed.too_large
-        asked = partial(asked_devices, self._cluster, pending[0])
-        message = self._cluster.jobs.named(with_known_names(self._snapshot, message))
-        return cause_of(reason, message, lambda: self._has_devices(pending[0]), asked)
-
-    def _has_devices(self, pod: Pod) -> bool:
-        """Whether each request of the pod selects a device. That is assumed where devices are hidden."""
-        cluster, known = self._cluster, self._snapshot.kept(_selections_with_devices, ResourceSlice, Node)
-
-        def exists(selectors: Selectors) -> bool:
-            if selectors not in known:
-                pools = (pool for node in cluster.nodes.values() for pool in cluster.pools.on_node(node.place))
-                known[selectors] = any(selected_devices(selectors, pools))
-            return known[selectors]
-
-        is_hidden = not self._snapshot.unseen.isdisjoint((ResourceSlice, Node, DeviceClass))
-        if is_hidden:
-            return True
-        offered = set[str]().union(*cluster.offers)
-        by_name = (each for name, each in extended_selectors(cluster, pod).items() if name not in offered)
-        asked = (*claim_selectors(cluster, pod), *(() if one is None else (one,) for one in by_name))
-        return all(any(map(exists, every)) for every in asked)
+            return pending_cause(plain_reason(BEING_BOUND, "")), bind.message
+        pod = reported_pod(pending)
+        found = stored_reason(pod)
+        # Where its pods only wait for each other, the state of the group says more.
+        if found is None or (found.can_wait and found.cause in PASSING_REASONS):
+            state = job_state(self._snapshot, key)
+            is_told = state is not None and state.status not in {SCHEDULED, PENDING}
+            found = plain_reason(state.status, state.message) if state and is_told else written_wait(pod)
+        found = found or plain_reason(PENDING, "")
+        text = "; no new node: ".join(filter(None, (line_of(found), found.no_new_node)))
+        return pending_cause(found), self._cluster.jobs.named(with_known_names(self._snapshot, text))
 
 
 def _outcome(pods: Sequence[Pod]) -> str:
@@ -332,10 +306,6 @@ def _shortfalls(cluster: Cluster, job: Job) -> Iterator[JobTrouble]:
         part, pods = next(iter(parts.items()))
         subject = f"subgroup {part}" if part else "the gang"
         yield JobTrouble(f"{progress(jobs, job, part, pods)}, needs repair", f"{subject} runs below its minimum")
-
-
-def _selections_with_devices(_: Snapshot) -> dict[Selectors, bool]:
-    return {}
 
 
 def job_summaries(snapshot: Snapshot) -> JobSummaries:

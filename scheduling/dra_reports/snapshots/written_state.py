@@ -6,10 +6,11 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_reports.snapshots.snapshot import Snapshot
-from dra_reports.status.group_status import PENDING, SCHEDULED
+from dra_reports.status.group_status import INCOMPLETE, PASSING_REASONS, PENDING, SCHEDULED
 from dra_reports.status.queue_positions import stored_position
 from dra_reports.status.queue_views import MOST_JOBS
-from dra_reports.status.wait_messages import without_pointer
+from dra_reports.waits.causes import plain_reason
+from dra_scheduling.blocked.checks import gate_refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE
 from dra_scheduling.jobs.job import Job, JobKey
@@ -21,7 +22,8 @@ from dra_scheduling.model.crds.queue_views import QueueView, ViewedJob, ViewedQu
 from dra_scheduling.model.crds.queues import Queue, QueueStatus
 from dra_scheduling.model.events import BIND_FAILED, BIND_WAITS, KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.model.metadata.wait_reason import WaitReason, stored_reason
+from dra_scheduling.model.pods import POD_SCHEDULED, Pod, PodCondition
 from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, Amounts
 from dra_scheduling.queues.queue_spec import guaranteed
@@ -31,10 +33,33 @@ from kube_cel.quantity import Quantity
 
 
 def written_reason(pods: Iterable[Pod]) -> PodCondition | None:
-    """Return the first condition among these pods that says why one is not scheduled."""
-    conditions = (one for pod in pods for one in pod.status.conditions)
-    found = next((one for one in conditions if one.type == "PodScheduled" and one.status == "False"), None)
-    return found and replace(found, message=without_pointer(found.message))
+    """Return the first condition among these pods that says why one is not scheduled, without advice to ask `dra`."""
+    for pod in pods:
+        for one in pod.status.conditions:
+            if one.type == POD_SCHEDULED and one.status == "False":
+                return replace(one, message=one.message[: stored.length]) if (stored := stored_reason(pod)) else one
+    return None
+
+
+def written_wait(pod: Pod) -> WaitReason | None:
+    """Return why the pod waits. Where only a message was written, as by an older scheduler, that is its detail."""
+    if gated := gate_refusal(pod):
+        # The condition of such a pod is the API server's, and names no gate.
+        return plain_reason(gated.reason, gated.message)
+    if stored := stored_reason(pod):
+        return stored
+    written = written_reason([pod])
+    return plain_reason(written.reason or PENDING, written.message) if written else None
+
+
+def reported_pod(pending: Iterable[Pod]) -> Pod:
+    """Return the pod whose reason says most about its job: one that lasts, and not that others are missing."""
+
+    def order(pod: Pod) -> tuple[object, ...]:
+        found = written_wait(pod)
+        return found is None, found and (found.can_wait, found.cause == INCOMPLETE), pod.rank
+
+    return min(pending, key=order)
 
 
 def awaited_bind(snapshot: Snapshot, pods: Iterable[Pod]) -> PodCondition | None:
@@ -56,10 +81,13 @@ def _last_of_binds(snapshot: Snapshot) -> dict[str, KubernetesEvent]:
 
 def written_state(cluster: Cluster, job: Job) -> Condition:
     """Return the group's condition `Scheduled`, or else that of a pod of it that waits."""
+    pending = list(filter(cluster.is_pending, cluster.jobs.members(job)))
+    pod = reported_pod(pending) if pending else None
+    reason = written_reason([pod] if pod else ())
     for one in cluster.jobs.groups[job.key].status.conditions:
         if one.type.endswith(SCHEDULED) and not one.is_true:
-            return replace(one, message=without_pointer(one.message))
-    reason = written_reason(filter(cluster.is_pending, cluster.jobs.members(job)))
+            is_same = pod and stored_reason(pod) and one.reason not in {*PASSING_REASONS, BIND_FAILED}
+            return replace(one, message=reason.message) if reason and is_same else one
     if reason is None:
         return Condition(SCHEDULED, "False", PENDING, "no decision yet")
     return Condition(SCHEDULED, "False", reason.reason, reason.message)

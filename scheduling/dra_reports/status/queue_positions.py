@@ -1,6 +1,5 @@
 """The queue position of each waiting job, with its expected start and its reservation."""
 
-import re
 from collections.abc import Mapping
 from math import inf
 from typing import NamedTuple
@@ -14,11 +13,11 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.crds.podgroups import PodGroup, QueuePosition
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import POD_SCHEDULED, Pod
+from dra_scheduling.model.metadata.wait_reason import stored_reason
+from dra_scheduling.model.pods import Pod
 
 TOLERANCE, LEAST_SHIFT = 0.2, 300.0
 """A position is reported again once it, or the wait that is left, has changed by a fifth; a time by five minutes."""
-_RECLAIM_DELAY = re.compile(r"reclaim: delayed until ([-0-9T:]{19}Z)")
 
 
 class QueuePositions(NamedTuple):
@@ -75,9 +74,9 @@ def position_of(cluster: Cluster, waiting: WaitingJob, starts: Mapping[ObjectKey
 
 
 def _announced_reclaim(pod: Pod) -> float:
-    """Return when the pod's reclaim delay ends, by its condition. To work that out would take a search for victims."""
-    found = (_RECLAIM_DELAY.search(one.message) for one in pod.status.conditions if one.type == POD_SCHEDULED)
-    return max((seconds_of(one[1]) for one in found if one), default=-inf)
+    """Return when the pod's reclaim delay ends, as stored. To work that out would take a search for victims."""
+    stored = stored_reason(pod)
+    return seconds_of(stored.reclaims_at) if stored and stored.reclaims_at else -inf
 
 
 def is_outdated(reported: QueuePosition | None, place: QueuePosition, now: float) -> bool:

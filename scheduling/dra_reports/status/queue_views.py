@@ -1,7 +1,7 @@
 """The content of QueueViews: the waiting jobs of each namespace, and the state of its queues."""
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from itertools import starmap
 from typing import NamedTuple
 
@@ -15,20 +15,17 @@ from dra_reports.status.waiting_jobs import ordering_queue
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.device_measure import counts_for
-from dra_scheduling.charges.queue_limits import OVER_LIMIT
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE
-from dra_scheduling.gangs.empty_nodes import KnownRoom, too_large
-from dra_scheduling.jobs.job import GUEST_QUEUE, NON_PREEMPTIBLE_PRIORITY, Job, JobKey
+from dra_scheduling.jobs.job import GUEST_QUEUE, JobKey
 from dra_scheduling.model.crds.queue_views import ViewedJob, ViewedQueue, ViewedResource
-from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, figure
 from dra_scheduling.queues.fair_shares import ShareTable
 
 MOST_JOBS = 1_000
 """In one view, which is then about 100 kB."""
 MOST_SIZED = 100
-"""So many of them are compared with empty nodes and an empty queue."""
+"""So many of them are compared with their quotas."""
 
 
 class NamespaceLine(NamedTuple):
@@ -44,15 +41,11 @@ def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, Namesp
     queues = {key: ordering_queue(cluster, one.job) for key, one in found.jobs.items() if one.position}
     lengths, places, lines = Counter(queues.values()), found.places, {}
     in_order = sorted(places, key=lambda key: (places[key].position, key))
-    known: KnownRoom = {}
     tried_until = passed_over(cluster, found)
 
     def viewed(number: int, key: JobKey) -> ViewedJob:
-        place, (job, _, pods) = places[key], found.jobs[key]
-        is_sized = number < MOST_SIZED and not place.expected_start
-        # The node that is launched for it may be larger than the present ones.
+        place, pods = places[key], found.jobs[key].pods
         lacks_place = number < MOST_SIZED and not any(has_place_ahead(cluster, pod) for pod in pods)
-        size = too_large(cluster, pods[0], known) if is_sized and lacks_place else None
         return ViewedJob(
             kind=key.kind,
             name=key.name,
@@ -60,10 +53,8 @@ def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, Namesp
             expected_start=place.expected_start,
             reserved_nodes=place.reserved_nodes[:SHOWN_NODES],
             is_beyond_forecast=found.forecast.is_cut and not place.expected_start,
-            not_before="" if size else tried_until.get(key, ""),
+            not_before=tried_until.get(key, ""),
             above_quota=above_quota_text(cluster, pods[0]) if lacks_place else "",
-            too_large=size.text("it") if size else "",
-            excess=excess_text(cluster, job, pods) if is_sized else "",
         )
 
     for namespace, keys in grouped_by(in_order, lambda key: key.namespace).items():
@@ -71,27 +62,6 @@ def namespace_lines(cluster: Cluster, found: QueuePositions) -> dict[str, Namesp
         unlisted = {queues[key]: places[key].position for key in reversed(keys[MOST_JOBS:])}
         lines[namespace] = NamespaceLine(tuple(jobs), {queues[key]: lengths[queues[key]] for key in keys}, unlisted)
     return lines
-
-
-def excess_text(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> str:
-    """Return in words a quota or limit that is too low even in an empty queue, else nothing.
-
-    Of the job's pending `pods`, only as many count as have to start together.
-    """
-    pods = _starting_together(cluster, job, pods)
-    if (one := cluster.limits.too_low_for(pods)) is None:
-        return ""
-    demand = cluster.charges.least_demand(pods)
-    wanted, bound = (figure(one.resource, amount) for amount in (demand[one.resource], one.bound))
-    text = f"it needs {wanted} {one.resource}, but queue {one.queue} has a"
-    if one.reason == OVER_LIMIT:
-        return f"{text} limit of {bound}"
-    who = f"{job.preemptibility} job" if job.preemptibility else f"job of priority {NON_PREEMPTIBLE_PRIORITY} or more"
-    return f"{text} quota of {bound}, and a {who} cannot borrow"
-
-
-def _starting_together(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Sequence[Pod]:
-    return pods[: max(job.root.lacking(cluster.jobs.counts(job)), 1) if job.is_gang else 1]
 
 
 def gpu_resources(cluster: Cluster) -> tuple[str, ...]:

@@ -31,7 +31,6 @@ from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.missing_nodes import MissingNodes
 from dra_scheduling.cluster.statement import EvictedAs
-from dra_scheduling.cycle.attempts.lost_room import written_loss
 from dra_scheduling.cycle.holds.lent_holds import passing_reservations, places_for
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets, budgets_left
 from dra_scheduling.fit.plugins.other_schedulers import YIELDING
@@ -43,6 +42,7 @@ from dra_scheduling.model.crds.holds import QUOTA, RESERVATION, Hold
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.wait_reason import stored_reasons
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import CORDON_TAINT, Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
@@ -344,9 +344,8 @@ class _Trial:
         if room.victims and not room.running:
             return _terminating([one.pod for one in room.victims])
         # Only the loop knows since when another scheduler's pods are on their way.
-        for one in (one for pod in self._pods for one in pod.status.conditions):
-            if one.reason == YIELDING or written_loss(one.message):
-                return _Obstacle(QuotaWaitCause.OTHER_SCHEDULER, "another scheduler's pods come first on its nodes")
+        if any(one.cause == YIELDING or one.lost_room for one in stored_reasons(self._pods)):
+            return _Obstacle(QuotaWaitCause.OTHER_SCHEDULER, "another scheduler's pods come first on its nodes")
         return _Obstacle(QuotaWaitCause.UNKNOWN, "there is room for it, free or by evictions, but it has not taken it")
 
     def _remove(self, is_in_the_way: Callable[[Occupant], bool]) -> Callable[[_Room], list[Occupant]] | None:

@@ -1,6 +1,5 @@
 """The loop's texts as the users of one namespace may read them."""
 
-import re
 from functools import partial
 
 from dra_scheduling.cluster import Cluster
@@ -9,6 +8,7 @@ from dra_scheduling.jobs.job_names import UNKNOWN_KIND, Pseudonym, hidden_from
 from dra_scheduling.jobs.members.membership import GROUP_PREFIX
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.wait_reason import stored_reason
 from dra_scheduling.model.pods import Pod
 
 
@@ -18,19 +18,28 @@ class ReaderTexts:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._victims: dict[JobKey, dict[ObjectKey, str]] = {}
+        self._shown: dict[str, dict[str, str]] = {}
 
     def without_foreign_names(self, pod: Pod, text: str) -> str:
         """Return a text with the UID and queue of each object of another namespace in place of its name."""
-        return hidden_from(pod.metadata.namespace, text, partial(self._identify, pod))
+        return hidden_from(pod.metadata.namespace, text, partial(self._noted, pod))
+
+    def victim_queues(self, pod: Pod) -> dict[str, str]:
+        """Return by UID the queues of the victims that the texts for this pod have named."""
+        shown = self._shown.get(pod.metadata.uid, {})
+        return {uid: shown[uid] for uid in self._victims_of(pod).values() if uid in shown} if shown else {}
+
+    def _noted(self, pod: Pod, kind: str, key: ObjectKey) -> Pseudonym | None:
+        if (found := self._identify(pod, kind, key)) and found.queue:
+            self._shown.setdefault(pod.metadata.uid, {})[found.uid] = found.queue
+        return found
 
     def _identify(self, pod: Pod, kind: str, key: ObjectKey) -> Pseudonym | None:
         if kind or self._cluster.pod(key) or not (uid := self._victims_of(pod).get(key)):
             return _identity(self._cluster, kind, key)
         # A victim that has gone reads as before. Otherwise the end of each would cost a write and an Event.
-        shown = (
-            re.search(rf"(?<!\S){re.escape(uid)} of queue ([-.\w]*\w)", one.message) for one in pod.status.conditions
-        )
-        return Pseudonym(uid, next((found[1] for found in shown if found), ""))
+        stored = stored_reason(pod)
+        return Pseudonym(uid, stored.victim_queues.get(uid, "") if stored else "")
 
     def _victims_of(self, pod: Pod) -> dict[ObjectKey, str]:
         """Return the UIDs of the pods that the promises of the pod's job await."""

@@ -22,6 +22,8 @@ class Form(NamedTuple):
     rank: int
     text: str
     may_cut: bool = False
+    gist: str = ""
+    """What it says apart from figures that change all the time, if it has any."""
 
 
 class Clause(NamedTuple):
@@ -34,17 +36,26 @@ class Clause(NamedTuple):
     lead: str = ""
 
 
-def fitted(clauses: Sequence[Clause], room: int, finish: Callable[[str], str] = str) -> str:
-    """Return the clauses in their order, with as many forms as fit by rank. Those of rank 0 are kept in any case."""
+class KeptClauses(NamedTuple):
+    """The clauses that fit, in their order and with their leads, and what they say apart from changing figures."""
+
+    texts: tuple[str, ...]
+    gists: frozenset[str]
+
+
+def fitted(clauses: Sequence[Clause], room: int, finish: Callable[[str], str] = str) -> KeptClauses:
+    """Return the clauses with as many forms as fit by rank. Those of rank 0 are kept even if they do not fit."""
     chosen: dict[int, str] = {}
+    gists: dict[int, str] = {}
     forms = ((place, form) for place, one in enumerate(clauses) for form in one.forms)
-    for place, (rank, text, may_cut) in sorted(forms, key=lambda one: one[1].rank):
-        excess = len(finish(_joined(clauses, chosen | {place: text}))) - room if rank else 0
+    for place, (rank, text, may_cut, gist) in sorted(forms, key=lambda one: one[1].rank):
+        excess = len(finish("; ".join(_with_leads(clauses, chosen | {place: text})))) - room if rank else 0
         if excess <= 0:
-            chosen[place] = text
+            chosen[place], gists[place] = text, gist or text
         elif may_cut and len(text) - excess > max(SHORTEST_PART, len(chosen.get(place, ""))):
-            chosen[place] = shortened(text, len(text) - excess)
-    return shortened(finish(_joined(clauses, chosen)), room)
+            chosen[place], gists[place] = shortened(text, len(text) - excess), gist or text
+    said = frozenset(clauses[place].lead + gist for place, gist in gists.items())
+    return KeptClauses(tuple(map(finish, _with_leads(clauses, chosen))), said)
 
 
 def shortened(text: str, room: int) -> str:
@@ -72,12 +83,12 @@ def _with_short_names(text: str) -> str:
     return _NAME.sub(lambda one: f"{one[0][: LONGEST_NAME - _KEPT_END - 3]}...{one[0][-_KEPT_END:]}", text)
 
 
-def _joined(clauses: Sequence[Clause], chosen: dict[int, str]) -> str:
+def _with_leads(clauses: Sequence[Clause], chosen: dict[int, str]) -> list[str]:
     texts, lead = [], ""
     for place in sorted(chosen):
         texts.append(chosen[place] if clauses[place].lead == lead else clauses[place].lead + chosen[place])
         lead = clauses[place].lead
-    return "; ".join(texts)
+    return texts
 
 
 def _phrase_starts(text: str) -> Iterator[str]:

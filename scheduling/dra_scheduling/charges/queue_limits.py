@@ -95,7 +95,8 @@ class Ceiling(NamedTuple):
         figures = f"{total} > {bound}" if total != bound else f"{figure(name, self.used)} of {bound} in use"
         message = f"queue {self.queue} would exceed its {name} {noun}: {figures}{remark}"
         if self.reserved is None or self.reserved.quota is None:
-            return Refusal(reason=self.reason, message=message, wake=FREES_QUOTA, queue=self.queue)
+            facts = ReasonFacts(steady=f"{self.queue} {name} {noun} {bound}{remark}")
+            return Refusal(reason=self.reason, message=message, wake=FREES_QUOTA, queue=self.queue, facts=facts)
         until = self.reserved.quota.terms.lent_until
         lent = "" if until is None else f", except for jobs that end by {time_of(until)}"
         message = f"room in the {name} {noun} of queue {self.queue} is reserved {self.reserved.reason}{lent}"
@@ -111,7 +112,7 @@ class _Left(Ceiling):
         refusal = super().refusal(amounts, f"{remark}; it has only what the quotas of other queues leave")
         if self.reserved is not None or not isinstance(self, _LeftOfCluster):
             return refusal
-        return replace(refusal, wake=refusal.wake | _ADDS_CAPACITY, facts=ReasonFacts(lacks_remainder=True))
+        return replace(refusal, wake=refusal.wake | _ADDS_CAPACITY, facts=replace(refusal.facts, lacks_remainder=True))
 
 
 class _LeftOfCluster(_Left):

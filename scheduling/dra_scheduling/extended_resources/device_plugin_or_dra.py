@@ -3,7 +3,6 @@
 A 0 in `allocatable` counts as absent, since a node that was converted to DRA keeps the 0.
 """
 
-import re
 from collections.abc import Set as AbstractSet
 
 import msgspec
@@ -16,7 +15,6 @@ from dra_scheduling.extended_resources.resource_names import is_extended_name
 NOT_SERVED = "ResourceNotServed"
 NOT_ON_NODE = "the node has no"
 """For people, before a resource that the device plugins of other nodes serve."""
-_BY_NOBODY = "no node resource and no DeviceClass serves it"
 
 
 class Split(msgspec.Struct, frozen=True, kw_only=True):
@@ -44,13 +42,8 @@ def split(requests: Resources, offered: AbstractSet[str], index: ClassIndex) -> 
     for name in sorted(extended_names(requests) - offered):
         item = index.serving(name)
         if item is None:
-            message = f"Insufficient {name}: {_BY_NOBODY}"
+            message = f"Insufficient {name}: no node resource and no DeviceClass serves it"
             wake = ClusterEvent.NODE | ClusterEvent.CLASSES
             return Refusal(reason=NOT_SERVED, message=message, wake=wake, facts=ReasonFacts(resource=name))
         dra[name] = item.metadata.name
     return Split(dra=dra, node=requests.without(dra))
-
-
-def is_stored_unserved(message: str) -> bool:
-    """Whether a stored message is that of a resource which nothing serves on the node."""
-    return message.endswith(_BY_NOBODY) or re.fullmatch(rf"{NOT_ON_NODE} \S+/\S+", message) is not None

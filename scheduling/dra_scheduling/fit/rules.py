@@ -10,7 +10,7 @@ It differs from kube-scheduler's framework in these ways:
 - Scores declare their normalization, so nodes are reordered only when the maximum changes.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, NamedTuple
 
 import msgspec
@@ -227,6 +227,15 @@ def static_terms(pod: Pod) -> str:
 
 def static_refusal(pod: Pod, node: Node) -> Refusal | None:
     """Return the first rule that keeps the pod off the node itself, whatever else runs there."""
+    return first_refusal(_static_checks(pod), BareNode(node))
+
+
+def static_refusals(pod: Pod) -> Callable[[Node], list[Refusal]]:
+    """Return a function for all that `static_refusal` may be on a node."""
+    checks = _static_checks(pod)
+    return lambda node: list(refusals(checks, BareNode(node)))
+
+
+def _static_checks(pod: Pod) -> Sequence[Check]:
     # This stands for the DaemonSet controller, whose cluster has the gate on wherever such tolerations are stored.
-    wanted = BarePod(pod, features=Features.of({COMPARISON_OPERATORS: True}))
-    return first_refusal(prepare(NODE_RULES, wanted).checks, BareNode(node))
+    return prepare(NODE_RULES, BarePod(pod, features=Features.of({COMPARISON_OPERATORS: True}))).checks

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.plugins.reservation import MAY_PASS, NODE_RESERVED
+from dra_scheduling.fit.plugins.reservation import MAY_START, NODE_RESERVED
 from dra_scheduling.inventory import PoolTemplate
 from dra_scheduling.model.crds.holds import ReservationTerms, ReservedPool
 from dra_scheduling.model.pods import Pod
@@ -17,7 +17,7 @@ from dra_scheduling.provisioning.nodepool_limits import Limits
 LAUNCH_SECONDS = 900.0
 """So much earlier a pod has to end if it needs a new node. Or each launch would put the job off a little more."""
 TO_BE_EMPTIED = Refusal(
-    reason=NODE_RESERVED, message="reserved for a job that needs its NodePool's limits", wake=MAY_PASS
+    reason=NODE_RESERVED, message="reserved for a job that needs its NodePool's limits", wake=MAY_START
 )
 
 

@@ -3,12 +3,10 @@
 `dra_reports/status/quota_obstacles.py` finds the cause. All else only renders it.
 """
 
-import re
 from enum import StrEnum
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.short_texts import shortened
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
 from dra_scheduling.model.crds.queues import QueueStatus, StoredQuotaWait
@@ -19,8 +17,7 @@ PATIENCE_SECONDS = 300.0
 """The scheduler reports a job that has waited within quota for so long."""
 LONGEST_DETAIL = 400
 EXPECTED_START = "expected to start by"
-_WAITS, _ON_POD = " waits within quota: ", "; waits within quota: "
-_CAUSE_ON_POD = re.compile(rf"{_ON_POD}(\w+)$")
+_WAITS = " waits within quota: "
 
 
 class QuotaWaitCause(StrEnum):
@@ -211,20 +208,3 @@ def stored_wait(status: QueueStatus) -> QuotaWait | None:
 def read_alike(one: QuotaWait | None, other: QuotaWait | None) -> bool:
     """Whether two waits make the same condition, which is all that KAI's CRD keeps."""
     return one is other if one is None or other is None else (one.cause, str(one)) == (other.cause, str(other))
-
-
-def with_cause(message: str, cause: QuotaWaitCause | None, room: int) -> str:
-    """Return a pod's message with the cause at its end. For that, clauses give way from the end, but for a time."""
-    if cause is None:
-        return message
-    end = _ON_POD + cause.value
-    first, *clauses = message.split("; ")
-    while clauses and len("; ".join((first, *clauses)) + end) > room:
-        if (last := clauses.pop()).startswith(EXPECTED_START):
-            end = f"; {last}{end}"
-    return shortened("; ".join((first, *clauses)), room - len(end)) + end
-
-
-def stored_cause(message: str) -> QuotaWaitCause | None:
-    """Return the cause that `with_cause` has added to a message, if any."""
-    return _BY_REASON.get(found[1]) if (found := _CAUSE_ON_POD.search(message)) else None

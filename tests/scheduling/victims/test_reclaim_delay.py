@@ -12,7 +12,7 @@ from dra_reports.explain.explain_pod import explain_with_supply
 from dra_reports.explain.shared_cache import ExplainCache
 from dra_reports.explain.wait_summary import wait_summary
 from dra_reports.status.queue_positions import find_positions
-from dra_reports.status.wait_messages import wait_message
+from dra_reports.status.wait_messages import wait_text
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.recording.file_format import header_line, read_header
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
@@ -76,7 +76,7 @@ def test_a_move_that_becomes_a_reclaim_spares_a_costly_victim_too(hours, size, r
 def test_the_condition_names_the_end_of_the_delay_which_becomes_the_expected_start():
     world = world_of()
     [refused] = [one for decisions in world.run() for one in decisions.conditions]
-    written = PodCondition("PodScheduled", "False", message=wait_message(world.cluster, refused))
+    written = PodCondition("PodScheduled", "False", message=wait_text(world.cluster, refused).message)
     assert DELAYED in written.message
     world.put(replace(refused.pod, status=replace(refused.pod.status, conditions=(written,))))
     assert [one.expected_start for one in find_positions(world.cluster, NOW, -1).places.values()] == [END]

@@ -11,7 +11,7 @@ from dra_reports.explain.explain_pod import explain_with_supply
 from dra_reports.explain.shared_cache import ExplainCache
 from dra_reports.explain.wait_summary import wait_summary
 from dra_reports.status.queue_positions import find_positions
-from dra_reports.status.wait_messages import wait_message
+from dra_reports.status.wait_messages import wait_text
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
@@ -91,7 +91,7 @@ def test_the_default_lets_a_job_use_reserved_room(default, placed):
 def test_a_job_that_declares_too_much_claims_nothing_until_the_maximum_is_raised(said):
     world = world_of({"borrower": OTHER | {"runs": "a", "started": 60}, "job": OWN | said})
     [refused] = [one for decisions in world.run() for one in decisions.conditions]
-    assert wait_message(world.cluster, refused) == (
+    assert wait_text(world.cluster, refused).message == (
         "its run time of 2h30m exceeds the maxRunTime of queue own: "
         f"declare at most 2h in the annotation {RUN_TIME_ANNOTATION}, or use another queue"
     )
@@ -104,7 +104,7 @@ def test_a_job_that_declares_too_much_claims_nothing_until_the_maximum_is_raised
 
 def test_each_member_of_a_refused_gang_names_the_remedy_and_so_does_explain():
     world = world_of({"long": MEMBER | declaring("3h"), "short": MEMBER}, groups=GANG)
-    said = [wait_message(world.cluster, one) for decisions in world.run() for one in decisions.conditions]
+    said = [wait_text(world.cluster, one).message for decisions in world.run() for one in decisions.conditions]
     assert ["declare at most 2h" in one for one in said] == [True, True]
     found = explain_with_supply(world.cluster, world.find(Pod, "long"), time_of(NOW))
     assert "declare at most 2h" in str(wait_summary(ExplainCache(world.cluster), found, time_of(NOW)))

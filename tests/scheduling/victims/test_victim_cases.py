@@ -15,7 +15,7 @@ from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_reports.status.wait_messages import wait_message
+from dra_reports.status.wait_messages import wait_text
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.victims.search.candidates import LIMIT_VICTIMS
@@ -80,4 +80,4 @@ def test_the_example_of_the_page_gives_the_condition_that_it_shows() -> None:
     manifests = page.partition("```yaml")[2].partition("```")[0]
     world = VictimWorld(list(map(read, yaml.safe_load_all(manifests))))
     *_, outcome = (one for decisions in world.run() for one in decisions.conditions)
-    assert f"```text\n{wait_message(world.scheduler.cluster, outcome)}\n```" in page
+    assert f"```text\n{wait_text(world.scheduler.cluster, outcome).message}\n```" in page

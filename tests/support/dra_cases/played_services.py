@@ -5,7 +5,7 @@ from dra_cli.emulation.loaded_manifests import FILE_SETTINGS
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.rolling_updates import rolling_updates
-from dra_reports.status.wait_messages import wait_message
+from dra_reports.status.wait_messages import wait_text
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.jobs.families.leader_worker_set import LWS_GROUP, LWS_NAME, LWS_SIZE, LWS_WORKER, REVISION
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
@@ -115,4 +115,4 @@ class ServiceWorld:
         return [one.key.name for one in self.played.api.of(Pod) if one.spec.node_name]
 
     def message(self, name):
-        return wait_message(self.played.cluster, self.played.outcomes[ObjectKey("default", name)])
+        return wait_text(self.played.cluster, self.played.outcomes[ObjectKey("default", name)]).message

@@ -60,6 +60,7 @@ def _texts(shown: Shown) -> Json:
     return {
         "partial": shown.is_partial,
         "cause": shown.wait_summary and shown.wait_summary.cause,
+        "reason": shown.wait_summary and shown.wait_summary.reason,
         "explain": shown.explain,
         "jobsReason": shown.jobs_item["reason"],
         "jobsSummary": shown.job_summary.cause and shown.job_summary.cause.title,

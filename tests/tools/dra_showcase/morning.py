@@ -15,7 +15,7 @@ from dra_cli.simulation.provider import Provider
 from dra_reports.listings.eviction_rows import PodEviction
 from dra_reports.status.fault_messages import fault_condition
 from dra_reports.status.group_status import group_report, pod_group_status
-from dra_reports.status.wait_messages import wait_message
+from dra_reports.status.wait_messages import wait_text
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.evictions.past_evictions import PodEvicted, history_key, workload_of
 from dra_scheduling.cycle.nodes.autoscaler_demand import queue_reason
@@ -151,7 +151,7 @@ class Morning:
         """Write the conditions, Events and histories, which a simulation keeps to itself."""
         api, cluster = self._api, self._cluster
         waiting = {
-            key: replace(one, message=wait_message(cluster, one))
+            key: replace(one, message=wait_text(cluster, one).message)
             for key, one in self._played.outcomes.items()
             if not isinstance(one, Assignment)
         }

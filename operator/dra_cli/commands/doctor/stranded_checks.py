@@ -10,16 +10,15 @@ from dra_cli.sources.installation import Installation
 from dra_cli.sources.leases import has_scheduler
 from dra_operator.settings import Role, Settings
 from dra_reports.listings.job_list.stalled_pods import outage_text
-from dra_reports.snapshots.written_state import written_reason
 from dra_reports.text.blocks import counted, some_of
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.crds.bind_faults import KEEP_FAILING
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.metadata.wait_reason import stored_reason
 from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME, Node, Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
@@ -136,7 +135,7 @@ def overdue_starts(objects: Iterable[KubernetesObject], settings: Settings, now:
 def failing_binds(objects: Iterable[KubernetesObject]) -> Iterator[Diagnosis]:
     """Yield the pods that wait because their binds have failed again and again on the nodes that fit them."""
     waiting = (pod for pod in objects if isinstance(pod, Pod) and not (pod.spec.node_name or pod.is_finished))
-    failing = (pod for pod in waiting if (written := written_reason([pod])) and KEEP_FAILING in written.message)
+    failing = (pod for pod in waiting if (stored := stored_reason(pod)) and stored.has_failing_binds)
     if names := tuple(sorted(str(pod.key) for pod in failing)):
         remedy = "read the causes: `kubectl get events -A --field-selector reason=BindFailed`"
         yield Diagnosis(Health.WARNING, f"the binds of pod {some_of(names)} keep failing", remedy, names)

@@ -28,7 +28,7 @@ from dra_reports.listings.job_list.missing_pods import MissingPods, why_missing
 from dra_reports.listings.job_list.returning_jobs import returning_jobs
 from dra_reports.listings.job_list.stalled_pods import stall_text
 from dra_reports.listings.queue_tables import first_of
-from dra_reports.snapshots.written_state import written_reason
+from dra_reports.snapshots.written_state import reported_pod, written_reason
 from dra_reports.text.blocks import Block, Table, counted, paragraph
 from dra_reports.text.kind_words import means
 from dra_reports.text.problems import InputProblem, UnusableInputError, raise_if_any
@@ -190,8 +190,7 @@ def _of_pods(snapshot: CommandSnapshot, cluster: Cluster, title: str, pods: Sequ
             name = min(cluster.scheduler_names)
             lines.append(f"To schedule it here, set schedulerName: {name} in its pods, or let its namespace opt in.")
         return _single(title, {**item, **keys}, [f"{title}: {summary}", *lines, table])
-    reported = (pod for pod in pending if written_reason([pod]))
-    chosen = next(reported, pending[0]) if snapshot.is_partial else most_telling(explain_cache(snapshot), pending)
+    chosen = reported_pod(pending) if snapshot.is_partial else most_telling(explain_cache(snapshot), pending)
     explanation, blocks = _explained(snapshot, chosen, _Workload(f"{title}: {summary}", table, pending, pods))
     keys, lines = _risk(snapshot, pods)
     return _single(title, {**item, **explanation, **keys}, [*blocks, *lines])

@@ -8,7 +8,7 @@ from dra_reports.listings.instance_type_tables import claims_table
 from dra_reports.listings.queue_tables import first_of, queue_report
 from dra_reports.listings.simulation_result import Left, Simulation, devices_text
 from dra_reports.listings.volume_claims import volumes_table
-from dra_reports.status.wait_messages import message_maker
+from dra_reports.status.wait_messages import text_maker
 from dra_reports.text.blocks import Block, Table, counted
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.provisioning.instance_catalogue import Catalogue
@@ -56,10 +56,10 @@ def simulation_blocks(
 
 def _pending_rows(simulation: Simulation, *, is_wide: bool) -> tuple[tuple[str, str], ...]:
     """Return one row for the pods of a job that wait for the same reason."""
-    cluster, message_of = simulation.cluster, message_maker(simulation.cluster)
+    cluster, text_of = simulation.cluster, text_maker(simulation.cluster)
 
     def why(one: Left) -> str:
-        return cluster.jobs.named(one.message) if is_wide else message_of(one)
+        return cluster.jobs.named(one.message) if is_wide else text_of(one).message
 
     groups = grouped_by(simulation.pending, lambda one: (cluster.jobs.job_of(one.pod).key, why(one)))
     return tuple((first_of([one.pod for one in some]), message) for (_, message), some in groups.items())

@@ -37,7 +37,7 @@ from dra_cli.simulation.whatif.question_and_answer import (
 from dra_reports.listings.eviction_rows import PodEviction, charged_queue
 from dra_reports.listings.instance_type_tables import claims_table
 from dra_reports.listings.simulation_result import devices_text
-from dra_reports.status.wait_messages import message_maker
+from dra_reports.status.wait_messages import text_maker
 from dra_reports.text.blocks import Table
 from dra_reports.text.problems import InputProblem, UnusableInputError
 from dra_reports.text.subjects import CONTROLLERS, subject_of
@@ -183,9 +183,9 @@ def _after_some_time(
 
 def _ending(previewed: Preview, nominees: Collection[ObjectKey]) -> _Ending:
     simulation, by_pod = previewed.simulation, sorted(previewed.evictions, key=lambda row: row.eviction.pod.key)
-    message_of = message_maker(simulation.cluster)
+    text_of = text_maker(simulation.cluster)
     left = (one for one in simulation.pending if one.pod.key in nominees)
-    waiting = {one.pod.key: (PodProspect.WAITS, message_of(one)) for one in left}
+    waiting = {one.pod.key: (PodProspect.WAITS, text_of(one).message) for one in left}
     return _Ending(
         seconds=previewed.seconds,
         victims={row.eviction.pod.metadata.uid: _victim(row.eviction, row.queue) for row in by_pod},
@@ -303,7 +303,7 @@ class _Run:
             *simulation.pending,
         )
         self.outcomes = {outcome.pod.key: outcome for outcome in outcomes}
-        self._message_of = message_maker(simulation.cluster)
+        self._text_of = text_maker(simulation.cluster)
 
     def result(self) -> _Result:
         simulation, cluster = self.simulation, self.simulation.cluster
@@ -315,7 +315,7 @@ class _Run:
             others={
                 key: (
                     _prospect(outcome),
-                    f"on node {outcome.node}" if isinstance(outcome, Assignment) else self._message_of(outcome),
+                    f"on node {outcome.node}" if isinstance(outcome, Assignment) else self._text_of(outcome).message,
                 )
                 for key, outcome in self.outcomes.items()
                 if key not in pasted
@@ -350,7 +350,7 @@ class _Run:
             if isinstance(outcome, Nominated):
                 row = replace(row, node_claim=outcome.node_claim)
             elif outcome is not None and not isinstance(outcome, Assignment):
-                row = replace(row, message=self._message_of(outcome))
+                row = replace(row, message=self._text_of(outcome).message)
             owner = pod.metadata.controller
             row_key = (owner.uid if owner else job.key, row.message) if row.message else pod.key
             rows.setdefault(row_key, []).append(row)

@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_reports.listings.wait_causes import PendingCause
 from dra_reports.snapshots.snapshot import Snapshot
 from dra_reports.text.subjects import ManifestSubject, subject_of
+from dra_reports.waits.causes import PendingCause
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.jobs.families.built_in import ignores_evictions, may_lack_pods, pods_at_a_time
 from dra_scheduling.jobs.job_names import WorkloadName
@@ -99,7 +99,7 @@ def is_meant_for_us(snapshot: Snapshot, pod: Pod) -> bool:
 def workload_around(snapshot: Snapshot, pod: Pod) -> WorkloadName | None:
     """Return the name of the pod's workload; None if it has no controller."""
     owner = snapshot.cluster.jobs.workload_of(pod)
-    return owner and WorkloadName(owner.kind, pod.key.namespace, owner.name)
+    return WorkloadName(owner.kind, pod.key.namespace, owner.name) if owner else None
 
 
 def _stopped_jobs(snapshot: Snapshot) -> list[MissingPods]:

@@ -23,9 +23,9 @@ from dra_reports.listings.job_summaries import (
     JobTrouble,
     job_summaries,
 )
-from dra_reports.listings.wait_causes import PendingCause
 from dra_reports.snapshots.snapshot import Snapshot
 from dra_reports.snapshots.written_state import published
+from dra_reports.waits.causes import PendingCause
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import seconds_of

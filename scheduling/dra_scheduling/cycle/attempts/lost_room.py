@@ -4,7 +4,6 @@ Such a pod can also take the room of a job's victims. The job then stops evictin
 evict one victim after another for that scheduler's backlog.
 """
 
-import re
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
@@ -20,17 +19,12 @@ from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.inbound.inbound_pods import InboundPods, Win
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Outcome, PreemptionDelay, RefusalRemark, RemarkKind, Unschedulable
+from dra_scheduling.state.assignments import Outcome, PreemptionDelay, RefusalRemark, RemarkKind, Topic, Unschedulable
 
 REPEATED = 2
 REPORT_SECONDS, SECONDS_A_POD = 10.0, 0.1
 """How long after a loss the waiting pods are tried again, for their messages. A backlog waits longer."""
 EVICTION_PAUSE = 3_600.0
-
-
-def written_loss(message: str) -> str:
-    """Return the remark of `LostRoom` in a pod's condition, if it has one."""
-    return found[0] if (found := re.search(r"it keeps losing room to \S+ \(.*?\)", message)) else ""
 
 
 class LostState(Value, frozen=True, kw_only=True):
@@ -96,7 +90,8 @@ class LostRoom(LoopPart):
         wanted = {node for node in helping if is_usable(cluster, node, pod)}
         for scheduler, count in Counter(one.scheduler for one in wins if one.node in wanted).most_common(1):
             if count >= REPEATED:
-                return worded(RemarkKind.HINT, f"it keeps losing room to {scheduler} (see `dra doctor`)")
+                text = f"it keeps losing room to {scheduler} (see `dra doctor`)"
+                return worded(RemarkKind.HINT, text, topic=Topic.LOST_ROOM)
         return None
 
     def delay(self, pods: Sequence[Pod], now: float) -> PreemptionDelay | None:

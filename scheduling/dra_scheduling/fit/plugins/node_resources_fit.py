@@ -1,9 +1,7 @@
 """The pod's requests must fit into the free resources of the host."""
 
-import re
 from collections.abc import Sequence
 from functools import lru_cache
-from typing import NamedTuple
 
 from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.basics.resources import Resources, amount_text
@@ -61,19 +59,5 @@ def insufficient(name: str, wanted: int, left: int, wake: ClusterEvent) -> Refus
         wake=wake,
         found=found,
         found_text=f"{amount_text(name, found)} free at most",
-        facts=ReasonFacts(resource=name),
+        facts=ReasonFacts(resource=name, wanted=wanted),
     )
-
-
-class StoredShortage(NamedTuple):
-    """The texts in a stored message of `insufficient`. An amount is empty where the message lacks it."""
-
-    resource: str
-    wanted: str
-    free: str
-
-
-def stored_shortage(message: str) -> StoredShortage | None:
-    """Return what a stored message calls insufficient; None for any other message."""
-    found = re.match(r"Insufficient ([^\s,:]+)(?:, needs ([^\s;]+)(?: \((\S{1,30}) free at most)?)?", message)
-    return StoredShortage(*found.groups("")) if found else None

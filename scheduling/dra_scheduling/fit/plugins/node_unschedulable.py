@@ -18,7 +18,6 @@ from dra_scheduling.state.maintenance_window import MaintenanceWindow
 from dra_scheduling.state.node_state import DAEMON_SET
 
 UNSCHEDULABLE = Taint(key=CORDON_TAINT, effect="NoSchedule")
-_DURING, _BEFORE = "in maintenance ", "not known to end before the maintenance at "
 _PLANNED, _CLOSING = 1, 2
 _Closed = tuple[Mapping[str, MaintenanceWindow], Mapping[MaintenanceWindow, Refusal]]
 
@@ -114,15 +113,8 @@ def _avoided(planned: PlannedMaintenance, pod: Pod) -> dict[MaintenanceWindow | 
     return {one: _CLOSING if one in closing else _PLANNED for one in windows}
 
 
-def stored_maintenance_reason(message: str) -> str:
-    """Return the reason of a stored refusal by a maintenance; empty for any other."""
-    if message.startswith(_DURING):
-        return "NodeInMaintenance"
-    return "MaintenanceAhead" if message.startswith(_BEFORE) else ""
-
-
 def _of_window(window: MaintenanceWindow, now: float) -> Refusal:
     if window.start <= now:
-        return refused("NodeInMaintenance", f"{_DURING}{window}")
-    message = f"{_BEFORE}{time_of(window.start)}"
+        return refused("NodeInMaintenance", f"in maintenance {window}")
+    message = f"not known to end before the maintenance at {time_of(window.start)}"
     return refused("MaintenanceAhead", message, f", which lasts until {time_of(window.end)}" * (window.end < inf))

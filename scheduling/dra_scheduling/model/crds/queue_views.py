@@ -57,10 +57,6 @@ class ViewedJob(Value, frozen=True, kw_only=True):
     """Where the forecast ends, if it has tried this job in vain."""
     above_quota: str = ""
     """The quota that has no room for it, in words."""
-    too_large: str = ""
-    """Why it would not even fit on empty nodes, in words."""
-    excess: str = ""
-    """The quota or limit that it exceeds by itself, in words."""
 
 
 class ViewedName(Value, frozen=True):

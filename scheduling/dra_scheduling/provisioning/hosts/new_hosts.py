@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.plugins.reservation import MAY_PASS
+from dra_scheduling.fit.plugins.reservation import MAY_START
 from dra_scheduling.inventory import PoolTemplate
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.hosts.evaluation import evaluate_host, evaluate_new_host, unsuited
@@ -125,7 +125,7 @@ class NewHosts:
         if pool not in self.reserved_limits.closed_to(pod):
             return LIMIT_REACHED
         message = self.reserved_limits.message(pool)
-        return replace(LIMIT_REACHED, message=message, wake=LIMIT_REACHED.wake | MAY_PASS)
+        return replace(LIMIT_REACHED, message=message, wake=LIMIT_REACHED.wake | MAY_START)
 
     def _with_backoffs(self, host: PlannedNode, asked: PendingPod, variant: Variant, refusal: Refusal) -> Refusal:
         """Return the refusal with the types that would serve the pod if they had not failed lately."""

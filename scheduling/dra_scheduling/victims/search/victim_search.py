@@ -132,6 +132,8 @@ class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
     is_cut: bool = False
     forms: tuple[str, ...] = ()
     """The wordings of the message, the shortest first."""
+    steady: str = ""
+    """What the message says apart from its figures."""
     gave_up: bool = False
     """Whether there may be victims even in the domains that were searched."""
     is_proof: bool = False
@@ -756,6 +758,7 @@ class VictimSearch:
             searched=searched,
             is_cut=is_cut,
             forms=tuple(forms),
+            steady=forms[-2] if forms[1:] else "",
             gave_up=gave_up,
             is_proof=self._is_proof and not is_limited,
             refused_on=None if is_limited else refused_on,

@@ -1,5 +1,6 @@
 """What people read on a pending pod: its `PodScheduled` condition, `nominatedNodeName`, and an Event now and then.
 
+The `WaitReason` behind the message is stored in the same write.
 The newest message of a pod is written when its pause is over, so that a pod whose message changes all the time costs a
 write now and then. What the pod says already is not written again, and neither is a refusal in which only counts have
 changed. What is likely to pass in a moment, such as the wait for a claim that is made from a template, is not written
@@ -26,17 +27,19 @@ from dra_operator.rate_limiting import Clock, TokenBucket, timestamp
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.identities import without_foreign_names
 from dra_operator.watch.writer import Writer
-from dra_reports.status.wait_messages import LONGEST_MESSAGE, without_counts
+from dra_reports.status.wait_text import WaitText, plain_text
+from dra_reports.waits.verdicts import plain_verdict
 from dra_scheduling.basics.keyed_heap import KeyedHeap
-from dra_scheduling.basics.short_texts import shortened
 from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES, queue_reason
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
+from dra_scheduling.model.metadata.wait_reason import WaitReason, last_wait, stored_reason
 from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, PodCondition
 from dra_scheduling.model.shards import NO_LEADER
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, WAITING_FOR_NODE
-from dra_scheduling.queues.quota_waits import QuotaWaitCause, stored_cause, with_cause
+from dra_scheduling.queues.quota_waits import QuotaWaitCause
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Waiting
+from dra_scheduling.wire import write_value
 
 NOT_MARKED = NOT_SCHEDULED
 # The API server itself says so, in its own words.
@@ -66,8 +69,8 @@ class _PodReport(msgspec.Struct, eq=False):
     """What is to be reported, and was reported, about one pod."""
 
     pod: Pod
+    text: WaitText
     reason: str = ""
-    message: str = ""
     summary: str = ""
     nominated: str = ""
     node: str = ""
@@ -128,25 +131,33 @@ class PodStatusWriter(Writer):
             if (report := self._reports.get(uid)) is not None:
                 self._enqueue(report)
 
-    def decided(self, outcome: Outcome | Nominated, unmarked: Container[str] = (), shown: str = UNSCHEDULABLE) -> None:
+    def decided(
+        self,
+        outcome: Outcome | Nominated,
+        unmarked: Container[str] = (),
+        shown: str = UNSCHEDULABLE,
+        text: WaitText | None = None,
+    ) -> None:
         """Take note of what a cycle decided about a pod.
 
         `shown` is the reason for a pod that no node takes. `unmarked` are UIDs of pods that autoscalers are to ignore.
+        Without a `text`, the outcome's message is all that is known.
         """
         if isinstance(outcome, Assignment):
             self.forget(outcome.pod.metadata.uid)
             return
+        text = text or plain_text(plain_verdict(outcome), outcome.message)
         if isinstance(outcome, Nominated):
-            self._nominated(outcome, shown)
+            self._nominated(outcome, shown, text)
             return
         reason = outcome.reasons[0].reason if outcome.reasons else type(outcome).__name__
         if isinstance(outcome, Waiting):
-            self.waits(outcome.pod, reason, outcome.message)
+            self._waits(outcome.pod, reason, text)
         else:
             shown = queue_reason(outcome) or shown
             if (may_ask := shown == UNSCHEDULABLE) and outcome.pod.metadata.uid in unmarked:
                 shown = NOT_MARKED
-            report = self._report(outcome.pod, shown, outcome.message, summary=reason, is_refusal=True)
+            report = self._report(outcome.pod, shown, text, summary=reason, is_refusal=True)
             report.may_ask, report.kinds = may_ask, tuple(sorted({reason, *(one.reason for one in outcome.reasons)}))
             if report.kinds != report.kinds_of_event or self._clock() >= report.event_at + EVENT_LIFE_SECONDS:
                 self._event(report)
@@ -162,11 +173,14 @@ class PodStatusWriter(Writer):
 
     def waits(self, pod: Pod, reason: str, message: str) -> None:
         """Say on a pod that it waits for somebody else's work, unless that passes in a moment."""
-        report = self._report(pod, reason, message, summary=reason, patience=PASSING_SECONDS)
-        report.has_event_to_come = reason not in {GATED, CLAIM_NOT_CREATED}
+        self._waits(pod, reason, plain_text(reason, message))
 
-    def _nominated(self, outcome: Nominated, shown: str) -> None:
-        report = self._report(outcome.pod, shown, outcome.message, summary=NOMINATED, node=outcome.node)
+    def _waits(self, pod: Pod, reason: str, text: WaitText) -> None:
+        report = self._report(pod, reason, text, summary=reason, patience=PASSING_SECONDS)
+        report.has_event_to_come = reason not in {GATED, CLAIM_NOT_CREATED} or not text.reason.can_wait
+
+    def _nominated(self, outcome: Nominated, shown: str, text: WaitText) -> None:
+        report = self._report(outcome.pod, shown, text, summary=NOMINATED, node=outcome.node)
         # What the condition says already, an earlier process has reported.
         if outcome.message != report.nominated and not self._says_so(report):
             self._recorder.report(normal(outcome.pod, NOMINATED, outcome.message))
@@ -175,8 +189,8 @@ class PodStatusWriter(Writer):
     def refused(self, pod: Pod, reason: str, message: str) -> None:
         """Say on a pod that something else than a cycle keeps it from being placed."""
         message = without_foreign_names(self._cache, pod.metadata.namespace, message)
-        report = self._report(pod, reason, message, summary=reason)
-        if report.message != message:
+        report = self._report(pod, reason, plain_text(reason, message), summary=reason)
+        if report.text.message != message:
             # The end of an error of the API server is often what matters.
             self._event(report, message)
 
@@ -247,7 +261,7 @@ class PodStatusWriter(Writer):
         self,
         pod: Pod,
         reason: str,
-        message: str,
+        text: WaitText,
         *,
         summary: str,
         patience: float = 0.0,
@@ -257,7 +271,7 @@ class PodStatusWriter(Writer):
         uid = pod.metadata.uid
         report = self._reports.get(uid)
         if report is None:
-            report = self._reports[uid] = _PodReport(pod)
+            report = self._reports[uid] = _PodReport(pod, text)
             report.write_after = self._clock() + patience
         else:
             PENDING.labels(report.summary).dec()
@@ -267,7 +281,7 @@ class PodStatusWriter(Writer):
         # For up to a minute, the pod would say that no node can be made while one is being launched for it.
         gets_node = report.is_refusal and summary == NOMINATED
         report.pod, report.reason, report.summary, report.kinds = pod, reason, summary, (summary,)
-        report.message, report.is_refusal = shortened(message, LONGEST_MESSAGE), is_refusal
+        report.text, report.is_refusal = text, is_refusal
         report.has_event_to_come = report.may_ask = False
         if has_moved := node != report.node:
             report.former_node, report.node = report.node, node
@@ -294,7 +308,7 @@ class PodStatusWriter(Writer):
             return
         report.events, report.kinds_of_event, report.event_at = report.events + 1, report.kinds, now
         report.event_after = now + EVENT_PAUSES.pause(report.events)
-        self._recorder.report(warning(report.pod, FAILED_SCHEDULING, whole or report.message))
+        self._recorder.report(warning(report.pod, FAILED_SCHEDULING, whole or report.text.message))
 
     def _has_event_left(self, tenant: _Tenant) -> bool:
         """Keep a tenant with a long line of writes from using up the Events of all."""
@@ -316,15 +330,15 @@ class PodStatusWriter(Writer):
         present = _scheduled_condition(pod)
         if present is None or (present.status, present.reason) != ("False", report.reason):
             return False
-        old, new = present.message, self._message(report, pod)
-        is_same = old == new or (report.is_refusal and without_counts(old) == without_counts(new))
+        stored = stored_reason(pod)
+        is_same = stored is not None and stored.gist == self._to_store(report, stored)[1].gist
         return is_same and pod.status.nominated_node_name == report.node
 
-    def _message(self, report: _PodReport, pod: Pod) -> str:
-        if self._causes is not None:
-            return with_cause(report.message, self._causes.get(pod.metadata.uid), LONGEST_MESSAGE)
-        present = _scheduled_condition(pod)
-        return with_cause(report.message, stored_cause(present.message) if present else None, LONGEST_MESSAGE)
+    def _to_store(self, report: _PodReport, stored: WaitReason | None) -> tuple[str, WaitReason]:
+        if self._causes is None:
+            return report.text.to_store(stored.within_quota if stored else "")
+        cause = self._causes.get(report.pod.metadata.uid)
+        return report.text.to_store(cause.value if cause else "")
 
     async def _write(self, report: _PodReport) -> None:
         cached = self._cached(report)
@@ -368,12 +382,13 @@ class PodStatusWriter(Writer):
 
     def _patch(self, report: _PodReport, cached: Pod | None) -> Json:
         pod = cached or report.pod
-        before, message = _scheduled_condition(pod), self._message(report, pod)
+        before, (message, reason) = _scheduled_condition(pod), self._to_store(report, stored_reason(pod))
         condition: Json = {"type": POD_SCHEDULED, "status": "False", "reason": report.reason, "message": message}
         if before is None or before.status != "False":
             condition["lastTransitionTime"] = timestamp()
+        conditions = [condition, write_value(last_wait(reason, message))]
         # The uid makes the server refuse the patch for another pod of that name.
-        body: Json = {"metadata": {"uid": report.pod.metadata.uid}, "status": {"conditions": [condition]}}
+        body: Json = {"metadata": {"uid": report.pod.metadata.uid}, "status": {"conditions": conditions}}
         if cached is not None:
             # A patch that the pod's Binding overtakes would mark a bound pod as not scheduled.
             body["metadata"]["resourceVersion"] = cached.metadata.resource_version

@@ -1,0 +1,65 @@
+"""What the NodePools add to the reason of a wait: why none launches a node, or that one still may."""
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.allocation.refusals import NO_MATCH
+from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, Wording, in_words
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.nodes.nomination_messages import BEHIND_NODES_OF_GANG, NOMINATED
+from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED
+from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason
+from dra_scheduling.provisioning.gangs.plan import NOT_PLANNED
+from dra_scheduling.provisioning.hosts.new_hosts import LIMIT_REACHED
+from dra_scheduling.provisioning.hosts.refusals import REQUIREMENTS_CONFLICT
+from dra_scheduling.state.assignments import RefusalRemark, Refused, RemarkKind
+
+_OTHER_TYPE = "ask for what an instance type has, or have an administrator add or describe such a type"
+_OTHER_TERMS = "widen the pod's node selector or affinity, or have an administrator widen the NodePool"
+_LASTING = {
+    **dict.fromkeys((NO_MATCH, NOT_SERVED, "NoInstanceType", "DaemonSetsContend"), _OTHER_TYPE),
+    **dict.fromkeys(("NotEnoughDevices", "InsufficientResource", "ConstraintNotMet"), _OTHER_TYPE),
+    **dict.fromkeys((REQUIREMENTS_CONFLICT, "NodeAffinityMismatch", "MinValues"), _OTHER_TERMS),
+    "UntoleratedTaint": "tolerate the taints of the NodePool",
+    "NodePoolNotUsable": "have an administrator correct the NodePool",
+    "NoNodePool": "",
+}
+"""The refusals of a plan that stay until somebody acts, with their remedies. A limit or a failed launch may pass."""
+_HIGHER_LIMITS = "have an administrator raise the limits of the NodePool"
+
+
+def refused_plan(outcome: Refused) -> tuple[RefusalRemark | None, Sequence[FoldedReason]]:
+    """Return the remark that no new node is launched, and its first reasons."""
+    remark = next((one for one in reversed(outcome.remarks) if one.kind is RemarkKind.NEW_NODE), None)
+    return remark, outcome.reasons[len(outcome.reasons) - remark.reasons :][:SHOWN_REASONS] if remark else ()
+
+
+def main_obstacle(reasons: Sequence[FoldedReason]) -> FoldedReason | None:
+    """Return what has stopped a plan. That a gang is planned as a whole says less."""
+    return next((one for one in reasons if one.reason != NOT_PLANNED), reasons[-1] if reasons else None)
+
+
+def with_new_nodes(cluster: Cluster, outcome: Refused, found: WaitReason) -> WaitReason:
+    """Return the value with the obstacle to a launch. Without a lasting one, other nodes may yet come."""
+    if not cluster.inventory.pools:
+        return found
+    every = refused_plan(outcome)[1]
+    reasons, main = [one for one in every if one.reason != NOT_PLANNED], main_obstacle(every)
+    if main and main.reason == BEHIND_NODES_OF_GANG:
+        return WaitReason(cause=NOMINATED, detail=main.message)
+    found = replace(found, no_new_node=_lack(cluster, main)) if main else found
+    if found.outlook is not WaitOutlook.NEEDS_OTHER_NODES:
+        return found
+    if reasons and all(one.reason in _LASTING for one in reasons):
+        return replace(found, remedy=_LASTING[reasons[0].reason] or found.remedy)
+    is_limited = any(one.reason == LIMIT_REACHED.reason for one in reasons)
+    return replace(found, outlook=WaitOutlook.MAY_START, remedy=_HIGHER_LIMITS if is_limited else "")
+
+
+def _lack(cluster: Cluster, reason: FoldedReason) -> str:
+    text, types = reason.facts.without_lead or in_words(reason, Wording.BRIEF), cluster.inventory.instance_types
+    if reason.reason == NO_MATCH and types and not any(one.spec.devices.groups for one in types.values()):
+        which = f"InstanceType {min(types)} has no" if len(types) == 1 else "no InstanceType has"
+        return f"{text}, since {which} spec.devices"
+    return text

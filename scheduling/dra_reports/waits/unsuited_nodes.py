@@ -1,0 +1,117 @@
+"""Why a job would not start even on empty nodes, by counting. A full node reports only its lack of room."""
+
+from collections import Counter
+from collections.abc import Sequence
+
+from dra_reports.text.blocks import counted
+from dra_reports.waits.causes import NOT_WANTED, TOO_LARGE, terms_of
+from dra_reports.waits.phrases import NO_SUCH_DEVICE, asked_devices, models_named, on_one_node
+from dra_scheduling.allocation import refusals
+from dra_scheduling.basics.refusals import Refusal, did_you_mean
+from dra_scheduling.basics.resources import amount_text
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.device_criteria import Selection
+from dra_scheduling.devices.product_names import device_model
+from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED
+from dra_scheduling.fit.rules import static_refusals
+from dra_scheduling.gangs.empty_nodes import LeastAmount, TooLarge, most_pods, pods_when_empty, too_large
+from dra_scheduling.model.metadata.wait_reason import WaitReason
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.node_state import NodeState
+
+SIMILAR = 0.6
+_UNCOUNTED = 1 << 62
+
+
+def unsuited_nodes(cluster: Cluster, pod: Pod, reasons: frozenset[str]) -> WaitReason | None:
+    """Return what the nodes lack for the pod or its gang; None if counting proves nothing.
+
+    `reasons` are those of its last attempt, which may have evaluated selectors that the count depends on.
+    """
+    if not cluster.nodes or (size := too_large(cluster, pod, reasons)) is None:
+        return None
+    key = size.question, asked_devices(cluster, size.member)
+    if not isinstance(found := cluster.of_empty_nodes.get(key), WaitReason):
+        found = cluster.of_empty_nodes[key] = _why(cluster, size)
+    return found
+
+
+def _why(cluster: Cluster, size: TooLarge) -> WaitReason:
+    member, demands = size.member, size.question.demands
+    refusals_of = static_refusals(member)
+    refused = {name: refusals_of(state.node) for name, state in cluster.nodes.items()}
+    chosen = [
+        cluster.nodes[name] for name, some in refused.items() if all(one.reason not in NOT_WANTED for one in some)
+    ]
+    if not chosen:
+        first = next(one for one in next(iter(refused.values())) if one.reason in NOT_WANTED)
+        return _lasting(first.reason, _lack_of_labels(cluster, member) or first.message)
+    # A node that is cordoned, tainted or faulty is the cause only if the job would fit with it.
+    if most_pods(cluster, chosen, size.question) >= size.wanted:
+        useful = (one for one in chosen if pods_when_empty(cluster, one, demands, 1))
+        return _closed([some[0] for one in useful if (some := refused[one.node.name])], size)
+    if not size.pods:
+        for demand in demands:
+            if (largest := max(_amount_on(cluster, one, demand) for one in chosen)) < demand.amount:
+                return _lack(cluster, member, demand, largest)
+    return _lasting(TOO_LARGE, size.text("it"))
+
+
+def _lasting(cause: str, detail: str, needs: str = "", nodes: int = 0) -> WaitReason:
+    _, outlook, remedy = terms_of(cause, is_of_nodes=True)
+    return WaitReason(cause=cause, detail=detail, needs=needs, nodes=nodes, outlook=outlook, remedy=remedy)
+
+
+def _closed(found: Sequence[Refusal], size: TooLarge) -> WaitReason:
+    ((cause, text), nodes), *_ = Counter((one.reason, one.message) for one in found).most_common()
+    if not size.pods:
+        return _lasting(cause, text, nodes=nodes)
+    others = f"even empty, the others have room for at most {size.pods} of {size.wanted} pods"
+    return _lasting(cause, f"on {counted(nodes, 'node')}: {text}; {others}")
+
+
+def _lack_of_labels(cluster: Cluster, pod: Pod) -> str:
+    """Return the first label that the pod requires and no node has, with the one that it may be a misspelling of."""
+    required = pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution
+    terms = required.node_selector_terms if required and len(required.node_selector_terms) == 1 else ()
+    asked = [(one.key, one.values) for term in terms for one in term.match_expressions if one.operator == "In"]
+    labels = [one.node.metadata.labels for one in cluster.nodes.values()]
+    for key, wanted in (*((key, (value,)) for key, value in pod.spec.node_selector.items()), *asked):
+        if (values := {one[key] for one in labels if key in one}).isdisjoint(wanted) and wanted:
+            near = did_you_mean(wanted[0], values, SIMILAR) if values else did_you_mean(key, set[str]().union(*labels))
+            return f"no node has the label {key}={' or '.join(wanted)}{near}"
+    return ""
+
+
+def _amount_on(cluster: Cluster, state: NodeState, demand: LeastAmount) -> int:
+    return pods_when_empty(cluster, state, (demand._replace(amount=1),), _UNCOUNTED)
+
+
+def _lack(cluster: Cluster, pod: Pod, demand: LeastAmount, largest: int) -> WaitReason:
+    """Return that no node which the pod selects has more of something than the `largest` amount."""
+    name, amount = demand.resource, demand.amount
+    need = f"{amount_text(name, amount)} {name}" if name else asked_devices(cluster, pod, amount)
+    need = need or refusals.devices(amount, "matching")
+    is_elsewhere = any(_amount_on(cluster, one, demand) > largest for one in cluster.nodes.values())
+    which = "no node that it selects" if is_elsewhere else "no node"
+    if largest or not (demand.devices or "/" in name):
+        most = amount_text(name, largest) if name else largest
+        return _lasting(TOO_LARGE, f"{which} has more than {most}", on_one_node(need))
+    if is_elsewhere:
+        return _lasting(refusals.NO_MATCH, f"{which} has such a device", need)
+    if demand.devices is None:
+        return _lasting(NOT_SERVED, NO_SUCH_DEVICE, need)
+    return _lasting(refusals.NO_MATCH, NO_SUCH_DEVICE + _near_model(cluster, demand.devices), need)
+
+
+def _near_model(cluster: Cluster, selection: Selection) -> str:
+    """Return the end of a text with the model that the selectors may mean, else nothing."""
+    if not (asked := " ".join(models_named(" ".join(one.source for one in selection.programs)))):
+        return ""
+    pools = {pool for node in cluster.nodes.values() for pool in cluster.pools.on_node(node.place)}
+    slices = (
+        view.indexed_slice for pool in pools if selection.may_select(pool.key.driver) for view in pool.slice_views
+    )
+    models = sorted({device_model(device.attributes)[0] for one in slices for device in one.devices} - {"", asked})
+    longer = [one for one in models if asked.casefold() in one.casefold()]
+    return did_you_mean(asked, longer or models, 0 if longer else SIMILAR)
