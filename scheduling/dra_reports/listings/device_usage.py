@@ -25,6 +25,7 @@ from dra_scheduling.model.crds.device_usage import (
 from dra_scheduling.model.crds.queue_views import QueueView, ViewedHours
 from dra_scheduling.queues.daily_hours import DAY, LONG_GAP_SECONDS, counted_on, date_of, record_and_date
 from dra_scheduling.queues.device_hours import OTHERS
+from dra_scheduling.queues.product_models import models_by_product
 
 SECONDS_PER_HOUR = 3_600
 EntryTest = Callable[[DailyUsageEntry], bool]
@@ -157,10 +158,12 @@ class UsagePeriod:
     def _entries(
         self, by: Sequence[str], is_wanted: EntryTest
     ) -> Iterator[tuple[tuple[str, ...], DailyUsageStatus, DailyUsageEntry]]:
-        for days in self.records.values():
-            for day, status in self._within(days).items():
-                for one in filter(is_wanted, status.entries):
-                    yield tuple(day if field == "day" else getattr(one, field) for field in by), status, one
+        within = [one for days in self.records.values() for one in self._within(days).items()]
+        models = models_by_product(one for _, status in within for one in status.products)
+        for day, status in within:
+            for one in filter(is_wanted, status.entries):
+                own = {"day": day, "model": models.get(one.model, one.model)}
+                yield tuple(own[field] if field in own else getattr(one, field) for field in by), status, one
 
     def _notes_on_views(self, views: Sequence[ViewedHours]) -> Iterator[str]:
         if (since := max(one.since for one in views)) > f"{self._first}T00:00:00Z":

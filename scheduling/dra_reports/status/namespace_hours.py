@@ -31,7 +31,7 @@ class PastDays:
     def add(self, day: DailyUsageStatus) -> None:
         """Take a day that is later than all others."""
         ended = ((one.namespace, _ended(one)) for one in day.entries)
-        self._days[_date(day)] = replace(day, entries=()), grouped(ended)
+        self._days[_date(day)] = replace(day, entries=(), products=()), grouped(ended)
 
     def drop_before(self, date: str) -> None:
         """Forget the earlier days."""

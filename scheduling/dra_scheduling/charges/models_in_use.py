@@ -17,6 +17,7 @@ from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.queues.amounts import GPU, Amounts
 from dra_scheduling.queues.daily_hours import ModelSample
 from dra_scheduling.queues.device_hours import Account
+from dra_scheduling.queues.product_models import counted_as
 
 UNKNOWN = "(unknown)"
 RETRIES_PER_SAMPLE = 50
@@ -24,11 +25,17 @@ RETRIES_PER_SAMPLE = 50
 
 
 class _Part(NamedTuple):
-    model: str
+    defined: str
+    """The Queues' models that it is of."""
+    product: str
     source: str
     amount: int
     created: str
     device: DeviceID | None = None
+
+    @property
+    def model(self) -> str:
+        return self.defined or self.product
 
 
 class ModelsInUse:
@@ -41,6 +48,7 @@ class ModelsInUse:
         self._unnamed: dict[ObjectKey, None] = {}
         self._in_use: dict[Account, int] = {}
         self._by_creation: dict[tuple[Account, str], int] = {}
+        self._products: dict[tuple[str, str], int] = {}
 
     def sample(self) -> ModelSample:
         """Return what is in use. The book must be refreshed."""
@@ -51,24 +59,30 @@ class ModelsInUse:
                     account = queue, key.namespace, part.model or part.source
                     add_count(self._in_use, account, sign * part.amount)
                     add_count(self._by_creation, (account, part.created), sign * part.amount)
+                    add_count(self._products, (part.product, part.defined), sign)
             self._unnamed.pop(key, None)
             if not all(part.model for _, part in now):
                 self._unnamed[key] = None
         self._touched.clear()
-        return ModelSample(dict(self._in_use), dict(self._by_creation))
+        models = self.book.reader.measure.models
+        products = (counted_as(product, name, models) for product, name in self._products if product and models)
+        return ModelSample(dict(self._in_use), dict(self._by_creation), products=tuple(products))
 
     def _parts_of(self, key: ObjectKey) -> Iterator[tuple[str, _Part]]:
         """Yield the parts of the pod and of the claim of this name, each with its queue."""
         # A driver that restarts takes its slices away for a while.
-        known = {part.device: part.model for _, part in self._parts.get(key, ()) if part.device}
+        known = {part.device: part for _, part in self._parts.get(key, ()) if part.device}
         for entry, split in ((self.book.pods.get(key), self._of_pod), (self.book.claims.get(key), self._of_claim)):
             if entry is None or not is_in_use(entry.own.payer) or not (left := entry.own.demand.expected.get(GPU, 0)):
                 continue
-            for part in (*split(key, entry.own), _Part("", UNKNOWN, left, "")):
+            for part in (*split(key, entry.own), _Part("", "", UNKNOWN, left, "")):
                 if amount := min(left, part.amount):
                     left -= amount
-                    model = part.model or (known.get(part.device, "") if part.device else "")
-                    yield entry.own.payer.shown, part._replace(model=model, amount=amount)
+                    named = part if part.model or not part.device else known.get(part.device, part)
+                    yield (
+                        entry.own.payer.shown,
+                        part._replace(defined=named.defined, product=named.product, amount=amount),
+                    )
 
     def _of_pod(self, key: ObjectKey, entry: ChargeEntry) -> Iterator[_Part]:
         reader, placements = self.book.reader, self.book.reader.sources.placements
@@ -78,8 +92,8 @@ class ModelsInUse:
         for name, amount in commitment.charge.amounts.items():
             amounts = reader.measure.of_requests([(name, amount)], entry.payer.models.certain)
             if GPU in amounts and name not in commitment.charge.from_dra:
-                model = self._models_among(amounts) or labels.get(model_label(labels, name), "")
-                yield _Part(model, name, amounts[GPU], created or "")
+                product = labels.get(model_label(labels, name), "")
+                yield _Part(self._models_among(amounts), product, name, amounts[GPU], created or "")
 
     def _of_claim(self, key: ObjectKey, entry: ChargeEntry) -> Iterator[_Part]:
         reader = self.book.reader
@@ -90,8 +104,8 @@ class ModelsInUse:
         for one in held.results:
             amounts = reader.amounts(replace(held, results=(one,)), models)
             device = reader.sources.pools.device(one.device_id)
-            model = self._models_among(amounts) or (device_model(device.attributes)[0] if device else "")
-            yield _Part(model, one.driver, amounts.get(GPU, 0), created or "", one.device_id)
+            defined, product = self._models_among(amounts), device_model(device.attributes)[0] if device else ""
+            yield _Part(defined, product, one.driver, amounts.get(GPU, 0), created or "", one.device_id)
 
     def _models_among(self, amounts: Amounts) -> str:
         return "+".join(sorted(self.book.reader.measure.models.keys() & amounts.keys()))

@@ -10,10 +10,13 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.model.crds.device_usage import DailyUsageEntry, DailyUsageStatus
+from dra_scheduling.model.crds.device_usage import DailyUsageEntry, DailyUsageStatus, ProductModels
 from dra_scheduling.queues.device_hours import OTHERS, Account, DevicesInUse, devices_of, entry_bytes
+from dra_scheduling.queues.product_models import united
 
 DAY = 86_400
 MOST_DAY_BYTES = 200_000
@@ -32,6 +35,7 @@ class ModelSample(NamedTuple):
     by_creation: Mapping[tuple[Account, str], int]
     borrowed_parts: Mapping[tuple[str, str], float] = {}
     """By queue and model, the part of its GPUs that is above the queue's quota."""
+    products: tuple[ProductModels, ...] = ()
 
 
 class _Use(NamedTuple):
@@ -55,6 +59,7 @@ class _Day:
     devices: Mapping[Account, _Use]
     gap: int = 0
     seconds: dict[Account, _Use] = field(default_factory=dict)
+    products: tuple[ProductModels, ...] = ()
 
     def status(self, entries: tuple[DailyUsageEntry, ...]) -> DailyUsageStatus:
         return DailyUsageStatus(time_of(self.since), time_of(self.until), entries, self.gap, self.is_split)
@@ -79,6 +84,7 @@ class DailyMeter:
         """Count the previous sample until now, and this one from now on. A clock that was set back counts nothing."""
         _count_until(self._days, now)
         parts = sample.borrowed_parts
+        self._days[-1].products = united((*self._days[-1].products, *sample.products))
         self._days[-1].devices = {
             account: _Use(devices, round(devices * parts.get((account[0], account[2]), 0.0), 9))
             for account, devices in devices_of(sample.in_use).items()
@@ -98,7 +104,7 @@ class DailyMeter:
     def oldest(self) -> tuple[DailyUsageStatus, bool]:
         """Return the day that is to be stored next, and whether it is over."""
         day = self._days[0]
-        return day.status(_entries(day)), len(self._days) > 1
+        return replace(day.status(_entries(day)), products=day.products), len(self._days) > 1
 
     def drop_oldest(self) -> None:
         """Forget a day that is over and stored."""
@@ -133,7 +139,8 @@ def _day_of(stored: DailyUsageStatus, devices: Sums, now: float) -> _Day:
         seconds[account] = seconds.get(account, _NO_USE).plus(_Use(one.device_seconds, one.borrowed_seconds))
         if one.devices and (left := devices.get(account)):
             staying[account] = _Use(left, one.borrowed_devices * (left / one.devices))
-    return _Day(since, until, stored.is_split or not stored.entries, staying, stored.gap_seconds, seconds)
+    is_split = stored.is_split or not stored.entries
+    return _Day(since, until, is_split, staying, stored.gap_seconds, seconds, stored.products)
 
 
 def _count_until(days: list[_Day], now: float, *, is_gap: bool = False, is_split: bool = True) -> None:

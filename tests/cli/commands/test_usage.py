@@ -60,6 +60,23 @@ def test_all_formats_have_the_selected_hours(words, hours):
     assert f"{sum(hours)}.000 GPU hours" in usage(f"{words} -o table").out
 
 
+@pytest.mark.parametrize(
+    ("until", "hours"),
+    [("01", {"NVIDIA L4": 1}), ("02", {"l4": 3}), ("03", {"NVIDIA L4": 5, "l4": 2})],
+    ids=["not yet defined", "defined for a part", "some were left out"],
+)
+def test_a_model_has_one_name_in_a_period_in_which_it_was_defined_only_later(until, hours):
+    days = (
+        day(1, ("a", "x", "NVIDIA L4", 1)),
+        day(2, ("a", "x", "l4", 2), products=[{"name": "NVIDIA L4", "countedAs": ["l4"], "outside": ["h100"]}]),
+        day(3, ("a", "x", "NVIDIA L4", 4), products=[{"name": "NVIDIA L4", "outside": ["l4"]}]),
+    )
+
+    rows = json.loads(usage(f"--since 2026-03-01 --until 2026-03-{until} --by model -o json", days).out)
+
+    assert {one["model"]: one["gpuHours"] for one in rows} == hours
+
+
 def test_borrowed_hours_are_unknown_in_a_row_with_a_day_that_was_stored_without_them():
     split = day(2, ("a", "x", "L4", 2), ("b", "x", "L4", 4), ("c", "x", "L4", 1))
     split["status"]["entries"][1]["borrowedSeconds"] = 5400

@@ -14,9 +14,11 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.queues.daily_hours import DAY, MOST_DAY_BYTES, DailyMeter, ModelSample
 from dra_scheduling.queues.device_hours import OTHERS
+from dra_scheduling.queues.product_models import models_by_product
 from dra_scheduling.wire import key_of, read, write
 
 ONE = 10**9
+PRODUCT = "nvidia.com/gpu.product"
 
 
 def models(cluster):
@@ -61,6 +63,23 @@ def test_a_name_follows_late_labels_and_the_models_of_queues_which_may_overlap(b
     for one in sorted(objects(world), key=lambda one: not isinstance(one, Pod)):
         cluster.remove(type(one), key_of(one))
     assert cluster.charges.models_in_use() == ModelSample({}, {})
+
+
+@pytest.mark.parametrize(("selected", "names"), [({PRODUCT: "T4"}, {"T4": "t4"}), ({"rack": "n"}, {})])
+def test_a_product_is_the_model_that_took_in_all_its_gpus_even_after_a_restart(selected, names):
+    nodes = {name: {"has": {"nvidia.com/gpu": 1}, "labels": {PRODUCT: "T4", "rack": name}} for name in "nm"}
+    pods = {name: {"gpus": 1, "by": "plugin", "queue": "a", "runs": name} for name in "nm"}
+    cluster = cluster_of({"nodes": nodes, "pods": pods})
+    meter = DailyMeter(DailyUsageStatus(), undefined := cluster.charges.models_in_use(), 1000)
+    spec = {"deviceResources": [{"name": "t4", "nodeSelector": selected}]}
+    cluster.apply(
+        read({"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "a"}, "spec": spec})
+    )
+    meter.sample(cluster.charges.models_in_use(), 1010)
+
+    day, _ = DailyMeter(meter.oldest()[0], undefined, 1020).oldest()
+
+    assert ({one.model for one in day.entries}, models_by_product(day.products)) == ({"T4", "t4"}, names)
 
 
 @pytest.mark.parametrize(

@@ -48,6 +48,26 @@ spec:
                 isSplit:
                   description: Whether the borrowed time is known for the whole day.
                   type: boolean
+                products:
+                  description: The GPU products that were in use while Queues defined models.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        description: The product.
+                        type: string
+                      countedAs:
+                        description: The models under which its GPUs have counted.
+                        type: array
+                        x-kubernetes-list-type: atomic
+                        items: {type: string}
+                      outside:
+                        description: The models that were defined, and left out some of its GPUs.
+                        type: array
+                        x-kubernetes-list-type: atomic
+                        items: {type: string}
                 entries:
                   description: The totals by queue, namespace and model.
                   type: array

@@ -59,6 +59,14 @@ class DailyUsageEntry(Value, frozen=True):
     """The parts of the two that were above the queue's quota."""
 
 
+class ProductModels(Value, frozen=True):
+    """The names under which GPUs of a product have counted, and the models that they were `outside` of."""
+
+    name: str = ""
+    counted_as: tuple[str, ...] = ()
+    outside: tuple[str, ...] = ()
+
+
 class DailyUsageStatus(Value, frozen=True):
     """The totals between two times of one day (UTC). For `gap_seconds` of it nobody counted."""
 
@@ -68,6 +76,8 @@ class DailyUsageStatus(Value, frozen=True):
     gap_seconds: int = 0
     is_split: bool = False
     """Whether the borrowed time is known for all of the day."""
+    products: tuple[ProductModels, ...] = ()
+    """Those that were in use while Queues defined models."""
 
 
 class DailyUsage(ClusterScopedObject, frozen=True):
