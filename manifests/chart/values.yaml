@@ -179,6 +179,10 @@ tenants:
   # For so long at most, a pod that is evicted or deleted may keep its devices.
   maxGracePeriodSeconds: 3600
 
+# The roles `edit` and `admin` may write PodGroups, and the kinds of other projects that the manual's examples use.
+editRights:
+  enabled: true
+
 # Groups whose members may read Queues and Topologies, such as system:authenticated.
 queueReaders: []
 

@@ -489,6 +489,35 @@ rules:
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: dra-editor
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+rules:
+  # No status: a group's place in line and its conditions are the scheduler's. The policy for tenants checks the rest.
+  - apiGroups: [scheduling.run.ai]
+    resources: [podgroups]
+    verbs: [create, update, patch, delete, deletecollection]
+  # The other projects' kinds in the manual's examples.
+  - apiGroups: [jobset.x-k8s.io]
+    resources: [jobsets]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+  - apiGroups: [kubeflow.org]
+    resources: [pytorchjobs]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+  - apiGroups: [leaderworkerset.x-k8s.io]
+    resources: [leaderworkersets]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+  - apiGroups: [ray.io]
+    resources: [rayjobs]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+  - apiGroups: [resource.nvidia.com]
+    resources: [computedomains]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+---
+apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: dra-binder
@@ -2150,11 +2179,18 @@ spec:
         object.metadata.?labels['dra-scheduler.dev/serves'] == oldObject.metadata.?labels['dra-scheduler.dev/serves'] &&
         object.metadata.?annotations['dra-scheduler.dev/granted'] == oldObject.metadata.?annotations['dra-scheduler.dev/granted'] ||
         variables.isAdministrator
-    - message: only the role podgroups writes the annotations dra-scheduler.dev/former-queue, dra-scheduler.dev/named-queue and dra-scheduler.dev/moved
+    - message: only the role podgroups writes the annotations dra-scheduler.dev/former-queue, dra-scheduler.dev/named-queue, dra-scheduler.dev/moved, dra-scheduler.dev/named-class, dra-scheduler.dev/confirmed-for, dra-scheduler.dev/main-revision, dra-scheduler.dev/segments, dra-scheduler.dev/surge, dra-scheduler.dev/workload
       expression: >-
         request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
-        ['dra-scheduler.dev/former-queue', 'dra-scheduler.dev/named-queue', 'dra-scheduler.dev/moved'].all(key,
-        object.metadata.?annotations[key].orValue('') == (oldObject == null ? '' : oldObject.metadata.?annotations[key].orValue(''))) ||
+        ["dra-scheduler.dev/former-queue","dra-scheduler.dev/named-queue","dra-scheduler.dev/moved","dra-scheduler.dev/named-class","dra-scheduler.dev/confirmed-for","dra-scheduler.dev/main-revision","dra-scheduler.dev/segments","dra-scheduler.dev/surge","dra-scheduler.dev/workload"].all(key,
+        object.metadata.?annotations[key] == (oldObject == null ? optional.none() : oldObject.metadata.?annotations[key])) ||
+        variables.isAdministrator
+    # Any other value is free, since Helm and others set this label on all that they create.
+    - message: only the role podgroups marks a PodGroup as its own (label app.kubernetes.io/managed-by)
+      expression: >-
+        request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
+        (object.metadata.?labels['app.kubernetes.io/managed-by'].orValue('') == 'dra-scheduler') ==
+        (oldObject != null && oldObject.metadata.?labels['app.kubernetes.io/managed-by'].orValue('') == 'dra-scheduler') ||
         variables.isAdministrator
     - message: the minimum of a semi-preemptible job cannot be raised (annotation kai.scheduler/batch-min-member)
       expression: >-

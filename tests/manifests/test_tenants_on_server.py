@@ -21,7 +21,8 @@ from dra_controlplane.installation import ROOT, apply_crds, await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import OPERATOR_NAMESPACE, Administrator, documented
-from dra_scheduling.settings.tenant_inputs import TENANT_INPUTS, Guard, TenantInput, Where
+from dra_scheduling.model.crds.podgroups import MANAGED_BY
+from dra_scheduling.settings.tenant_inputs import TENANT_INPUTS, Guard, TenantInput, Where, keys_with
 
 pytestmark = [pytest.mark.controlplane, pytest.mark.slow]
 
@@ -74,16 +75,10 @@ def tenant(admin: Administrator) -> ApiClient:
 
 
 @pytest.fixture(scope="module")
-def writer(admin: Administrator, tenant: ApiClient) -> ApiClient:
-    """Somebody who may write PodGroups, and no Queue."""
-    admin.run("""
-        kubectl create role groups --verb=get,list,create,patch --resource=podgroups.scheduling.run.ai
-        kubectl create rolebinding groups --role=groups --user=writer
-    """)
-    client = ApiClient.from_kubeconfig(admin.plane.kubeconfig_for_user("writer"))
-    group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "first"}}
-    wait_until(lambda: not refusal(client, group | {"spec": {"queue": "own"}}), "the rights to apply")
-    return client
+def writer(tenant: ApiClient) -> ApiClient:
+    """The tenant, once `edit` has the right to write PodGroups."""
+    wait_until(lambda: not refusal(tenant, pod_group(queue="own")), "the rights to apply")
+    return tenant
 
 
 def new(kind: str, labels: Json) -> Json:
@@ -367,8 +362,16 @@ def test_all_fields_of_the_table_are_tried_here() -> None:
     "what",
     [
         *("namespaces", "nodes", "pods --subresource=status", "pods --subresource=binding", "bindings"),
-        *("resourceclaims --subresource=status", "podgroups.scheduling.run.ai", "queues.scheduling.run.ai"),
-        *("bindrequests", "holdsets", "evictionrecords", "deviceusages", "priorityclasses"),
+        *("resourceclaims --subresource=status", "podgroups.scheduling.run.ai --subresource=status"),
+        *(
+            "queues.scheduling.run.ai",
+            "queueviews",
+            "bindrequests",
+            "holdsets",
+            "evictionrecords",
+            "deviceusages",
+            "priorityclasses",
+        ),
     ],
 )
 def test_the_role_edit_cannot_write_where_the_other_keys_are(admin: Administrator, what: str) -> None:
@@ -377,25 +380,31 @@ def test_the_role_edit_cannot_write_where_the_other_keys_are(admin: Administrato
     assert [admin.attempt(one).stdout.split()[0] for one in asked] == ["no"] * 3
 
 
-def test_the_policy_holds_for_those_who_may_write_pod_groups(writer: ApiClient, tenant: ApiClient) -> None:
+def test_the_policy_holds_for_pod_groups(writer: ApiClient) -> None:
     group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "group"}}
 
-    assert "403" in refusal(tenant, group | {"spec": {"queue": "own"}})
     assert "may not use" in refusal(writer, group | {"spec": {"queue": "other"}})
     assert not refusal(writer, group | {"spec": {"queue": "own"}})
     assert "cannot be changed" in refusal(writer, group | {"spec": {"queue": "own", "preemptibility": "preemptible"}})
 
 
-@pytest.mark.parametrize("note", ["former-queue", "named-queue", "moved"])
-def test_only_the_role_notes_the_queues_that_a_group_had(admin: Administrator, writer: ApiClient, note: str) -> None:
+MARKS = {key: {"annotations": {key: ""}} for key in keys_with(Guard.GROUPER)} | {"managed-by": {"labels": MANAGED_BY}}
+
+
+@pytest.mark.parametrize("mark", MARKS)
+def test_only_the_role_marks_and_describes_a_group(admin: Administrator, writer: ApiClient, mark: str) -> None:
     role = ApiClient.from_kubeconfig(admin.plane.kubeconfig_for_service_account(OPERATOR_NAMESPACE, "dra-podgroups"))
-    group = pod_group(queue="own")
-    noted = merged(group, {"metadata": {"annotations": {f"dra-scheduler.dev/{note}": "default-queue"}}})
+    group = pod_group({"labels": dict.fromkeys(MANAGED_BY, "Helm")}, queue="own")
+    noted = merged(group, {"metadata": MARKS[mark]})
+    removal = {"metadata": {place: dict.fromkeys(keys) for place, keys in MARKS[mark].items()}}
 
     assert "only the role podgroups" in refusal(writer, noted)
     assert not refusal(writer, group)
     assert "only the role podgroups" in refusal(writer, noted)
     assert not refusal(role, noted)
+    assert "only the role podgroups" in edit_refusal(
+        writer, merged(noted, {"metadata": {"namespace": "default"}}), removal
+    )
     assert not refusal(writer, merged(noted, {"metadata": {"labels": {"app": "web"}}}))
 
 

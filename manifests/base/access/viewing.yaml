@@ -41,3 +41,32 @@ rules:
   - apiGroups: [kai.scheduler]
     resources: [topologies]
     verbs: [get, list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: dra-editor
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+rules:
+  # No status: a group's place in line and its conditions are the scheduler's. The policy for tenants checks the rest.
+  - apiGroups: [scheduling.run.ai]
+    resources: [podgroups]
+    verbs: [create, update, patch, delete, deletecollection]
+  # The other projects' kinds in the manual's examples.
+  - apiGroups: [jobset.x-k8s.io]
+    resources: [jobsets]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+  - apiGroups: [kubeflow.org]
+    resources: [pytorchjobs]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+  - apiGroups: [leaderworkerset.x-k8s.io]
+    resources: [leaderworkersets]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+  - apiGroups: [ray.io]
+    resources: [rayjobs]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+  - apiGroups: [resource.nvidia.com]
+    resources: [computedomains]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]

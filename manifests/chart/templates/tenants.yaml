@@ -112,11 +112,18 @@ spec:
         object.metadata.?labels['dra-scheduler.dev/serves'] == oldObject.metadata.?labels['dra-scheduler.dev/serves'] &&
         object.metadata.?annotations['dra-scheduler.dev/granted'] == oldObject.metadata.?annotations['dra-scheduler.dev/granted'] ||
         variables.isAdministrator
-    - message: only the role podgroups writes the annotations dra-scheduler.dev/former-queue, dra-scheduler.dev/named-queue and dra-scheduler.dev/moved
+    - message: only the role podgroups writes the annotations {{ join ", " $keys.ofGrouper }}
       expression: >-
         request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
-        ['dra-scheduler.dev/former-queue', 'dra-scheduler.dev/named-queue', 'dra-scheduler.dev/moved'].all(key,
-        object.metadata.?annotations[key].orValue('') == (oldObject == null ? '' : oldObject.metadata.?annotations[key].orValue(''))) ||
+        {{ toJson $keys.ofGrouper }}.all(key,
+        object.metadata.?annotations[key] == (oldObject == null ? optional.none() : oldObject.metadata.?annotations[key])) ||
+        variables.isAdministrator
+    # Any other value is free, since Helm and others set this label on all that they create.
+    - message: only the role podgroups marks a PodGroup as its own (label app.kubernetes.io/managed-by)
+      expression: >-
+        request.resource.group != 'scheduling.run.ai' || variables.isGrouper ||
+        (object.metadata.?labels['app.kubernetes.io/managed-by'].orValue('') == 'dra-scheduler') ==
+        (oldObject != null && oldObject.metadata.?labels['app.kubernetes.io/managed-by'].orValue('') == 'dra-scheduler') ||
         variables.isAdministrator
     - message: the minimum of a semi-preemptible job cannot be raised (annotation kai.scheduler/batch-min-member)
       expression: >-

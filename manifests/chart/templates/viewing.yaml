@@ -34,6 +34,23 @@ rules:
   - apiGroups: [kai.scheduler]
     resources: [topologies]
     verbs: [get, list, watch]
+{{- if dig "enabled" true (.Values.editRights | default dict) }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+{{ include "dra.metadata" (dict "name" "dra-editor" "labels" (dict "rbac.authorization.k8s.io/aggregate-to-edit" "true")) }}
+rules:
+  # No status: a group's place in line and its conditions are the scheduler's. The policy for tenants checks the rest.
+  - apiGroups: [scheduling.run.ai]
+    resources: [podgroups]
+    verbs: [create, update, patch, delete, deletecollection]
+  # The other projects' kinds in the manual's examples.
+  {{- range $group, $plural := dict "jobset.x-k8s.io" "jobsets" "kubeflow.org" "pytorchjobs" "leaderworkerset.x-k8s.io" "leaderworkersets" "ray.io" "rayjobs" "resource.nvidia.com" "computedomains" }}
+  - apiGroups: [{{ $group }}]
+    resources: [{{ $plural }}]
+    verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+  {{- end }}
+{{- end }}
 {{- with .Values.queueReaders }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -136,7 +136,7 @@ class UsagePeriod:
 
     def borrowed_hours(self, by: Sequence[str], is_wanted: EntryTest) -> dict[tuple[str, ...], float]:
         """Return the borrowed part of those `hours` for all of whose days it is known."""
-        sums, unknown = defaultdict[tuple[str, ...], float](float), set()
+        sums, unknown = defaultdict[tuple[str, ...], float](float), set[tuple[str, ...]]()
         for names, status, one in self._entries(by, is_wanted):
             sums[names] += one.borrowed_seconds
             if one.device_seconds and not status.is_split:

@@ -30,6 +30,8 @@ class Guard(Enum):
     """The scheduler. The policy refuses it on a new pod and in an update."""
     ADMISSION = auto()
     """The policy for opting in, which never writes it for a tenant. The policy for tenants refuses it likewise."""
+    GROUPER = auto()
+    """The role podgroups. The policy refuses it on a new PodGroup and in an update."""
     QUEUE = auto()
     """A tenant, on a new object. Policy and scheduler refuse other teams' queues, and the policy most updates."""
     FIXED = auto()
@@ -130,12 +132,13 @@ TENANT_INPUTS = (
         kueue.x-k8s.io/podset-group-name kueue.x-k8s.io/podset-preferred-topology
         kueue.x-k8s.io/podset-required-topology kueue.x-k8s.io/podset-slice-required-topology
     """, NOTHING),
-    TenantInput(Where.GROUP, Guard.RBAC, """
-        app.kubernetes.io/managed-by dra-scheduler.dev/former-queue dra-scheduler.dev/named-queue
-        dra-scheduler.dev/moved
+    TenantInput(Where.GROUP, Guard.GROUPER, """
+        dra-scheduler.dev/former-queue dra-scheduler.dev/named-queue dra-scheduler.dev/moved
         dra-scheduler.dev/named-class dra-scheduler.dev/confirmed-for dra-scheduler.dev/main-revision
-        dra-scheduler.dev/segments dra-scheduler.dev/surge dra-scheduler.dev/workload kai.scheduler/last-start-timestamp
+        dra-scheduler.dev/segments dra-scheduler.dev/surge dra-scheduler.dev/workload
     """, "the terms of a whole gang"),
+    TenantInput(Where.GROUP, Guard.LIMITED, "app.kubernetes.io/managed-by", "a group that is taken for the role's"),
+    TenantInput(Where.GROUP, Guard.SCHEDULER, "kai.scheduler/last-start-timestamp", "a minimum runtime without end"),
     TenantInput(Where.ELSEWHERE, Guard.RBAC, """
         dra-scheduler.dev/opt-in dra-scheduler.dev/exempt dra-scheduler.dev/queue resource.kubernetes.io/admin-access
         dra-scheduler.dev/GPUIdle dra-scheduler.dev/device-quotas dra-scheduler.dev/remainder-since

@@ -9,6 +9,7 @@ import msgspec
 import pytest
 
 import dra_scheduling
+from dra_builders.groups import pod_group
 from dra_builders.shorthand import merged
 from dra_scenarios.offline import LibraryRun
 from dra_scenarios.scenario import Scenario
@@ -111,3 +112,27 @@ def test_what_the_policy_lets_pass_keeps_nothing_that_is_borrowed(place, key):
         scenario = msgspec.convert({"name": "", "world": merged(world, {"pods": pods}), "steps": steps}, Scenario)
 
         assert LibraryRun(scenario).play(scenario.steps[""]).bound == ["new@n1"], metadata
+
+
+@pytest.mark.parametrize(
+    "group",
+    [
+        None,
+        {"spec": {"minMember": 99}},
+        {"spec": {"preemptibility": "non-preemptible"}},
+        {"spec": {"preemptibility": "semi-preemptible"}},
+        {"spec": {"priorityClassName": "high"}},
+        {"metadata": {"annotations": {"kai.scheduler/last-start-timestamp": "2999-01-01T00:00:00Z"}}},
+        {"metadata": {"deletionTimestamp": "2020-01-01T00:00:00Z", "finalizers": ["example.com/kept"]}},
+    ],
+    ids=str,
+)
+def test_a_tenant_keeps_nothing_that_is_borrowed_by_deleting_or_replacing_its_group(group):
+    high = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": "high"}, "value": 1000}
+    objects = {"high": high, "g": merged(pod_group("g", {"min": 2, "queue": "a"}), group)} if group else {}
+    quotas = {"a": {"quota": 1, "spec": {"reclaimMinRuntime": "10s"}}, "b": 7}
+    world = {"nodes": {"n1": {"gpus": 8}}, "quotas": quotas, "objects": objects, "pods": {"w0": WORKER, "w1": WORKER}}
+    steps = {"": {"pods": {"new": {"gpus": 7, "queue": "b"}}, "seconds": 40}}
+    scenario = msgspec.convert({"name": "", "world": world, "steps": steps}, Scenario)
+
+    assert LibraryRun(scenario).play(scenario.steps[""]).bound == ["new@n1"]

@@ -30,7 +30,11 @@ def chart_files() -> dict[Path, str]:
         CHART / "files/dashboard.json": _json(dashboard()),
         CHART / "files/opt-in-defaults.json": _json(DEFAULT_OPTIONS),
         CHART / "files/tenant-keys.json": _json(
-            {"own": keys_with(Guard.OWN), "fixedOnceBound": keys_with(Guard.FIXED_ONCE_BOUND)}
+            {
+                "own": keys_with(Guard.OWN),
+                "fixedOnceBound": keys_with(Guard.FIXED_ONCE_BOUND),
+                "ofGrouper": keys_with(Guard.GROUPER),
+            }
         ),
         CHART / "files/view.yaml": _of_the_view(),
         CHART / "files/alerts.yml": (MANIFESTS / "monitoring/alerts.yml").read_text(),

@@ -112,6 +112,7 @@ def values_schema() -> Json:
             sharedQueues=NAMES,
             maxGracePeriodSeconds={"type": "integer", "minimum": 30},
         ),
+        editRights=_object(enabled=FLAG),
         queueReaders=NAMES,
         view=_object(
             enabled=FLAG,

@@ -42,7 +42,7 @@ QUEUES = Command(
     "order in which the scheduler tries them.",
     examples=(
         ("the whole tree", "dra queues"),
-        ("one queue and its descendants, with all waiting jobs", "dra queues default-queue -o wide"),
+        ("one queue and its descendants, with CPU, memory and all waiting jobs", "dra queues default-queue -o wide"),
         ("GPU hours by queue and namespace, for a spreadsheet", "dra queues --usage -o csv"),
         ("a Queue to start from", "dra install --sample team-queue"),
     ),
