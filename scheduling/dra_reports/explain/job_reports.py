@@ -13,7 +13,8 @@ from dra_reports.explain.job_trial import PAGE_EFFORT
 from dra_reports.explain.node_rows import queries_of
 from dra_reports.explain.position_rows import PositionRow, ignored_times, position_row, published_position_row
 from dra_reports.explain.shared_cache import ExplainCache, explain_cache
-from dra_reports.explain.wait_summary import WaitSummary, summary_in
+from dra_reports.explain.summary.of_snapshot import summary_in
+from dra_reports.explain.summary.wait_summary import WaitSummary
 from dra_reports.listings.eviction_history import Eviction, evictions_of, recent_evictions
 from dra_reports.listings.fault_rows import FaultRecord, fault_records
 from dra_reports.listings.gang_states import GangState, job_state

@@ -10,7 +10,7 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_reports.explain.explain_pod import explain_with_supply
 from dra_reports.explain.shared_cache import ExplainCache
-from dra_reports.explain.wait_summary import wait_summary
+from dra_reports.explain.summary.by_trials import wait_summary
 from dra_reports.status.queue_positions import find_positions
 from dra_reports.status.wait_messages import wait_text
 from dra_scheduling.basics.times import time_of

@@ -114,7 +114,6 @@ NOT_RUN = {
     "dra uninstall |": "test_tutorial.py runs it.",
     "kubectl create --save-config": "It fails for each CRD that exists, as the page intends.",
     "docs/examples/": "It needs no server, so test_examples.py runs it.",
-    "sleep ": "It only waits.",
 }
 
 

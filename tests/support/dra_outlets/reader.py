@@ -24,7 +24,7 @@ from dra_cli.ui.web_site import WebSite
 from dra_cluster.virtual.rights import Rights
 from dra_outlets.inputs import command_line
 from dra_outlets.users import UsersCluster, logged_in
-from dra_reports.explain.wait_summary import WaitSummary
+from dra_reports.explain.summary.wait_summary import WaitSummary
 from dra_reports.listings.job_summaries import JobSummary, job_summaries
 from dra_reports.text.blocks import Block
 from dra_scheduling.model.ids import ObjectKey

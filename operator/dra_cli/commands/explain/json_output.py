@@ -8,7 +8,7 @@ from dra_reports.explain.explain_pod import Explanation, NearestMiss
 from dra_reports.explain.held_devices import HeldDevice
 from dra_reports.explain.node_rows import NodeGroup, ResourceServer, Served
 from dra_reports.explain.request_counts import request_in_plain_values
-from dra_reports.explain.wait_summary import WaitSummary
+from dra_reports.explain.summary.wait_summary import WaitSummary
 from dra_reports.listings.instance_type_tables import supply_in_plain_values
 from dra_scheduling.basics.refusals import FoldedReason
 

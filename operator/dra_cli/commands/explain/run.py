@@ -19,7 +19,9 @@ from dra_reports.explain.job_rows import replica_safety
 from dra_reports.explain.position_rows import ignored_times, published_position_row
 from dra_reports.explain.recorded_evictions import eviction_text, history_around, history_of
 from dra_reports.explain.shared_cache import explain_cache
-from dra_reports.explain.wait_summary import summary_in, warnings_about, without_scheduler
+from dra_reports.explain.summary.job_warnings import warnings_about
+from dra_reports.explain.summary.of_snapshot import summary_in
+from dra_reports.explain.summary.wait_summary import without_scheduler
 from dra_reports.explain.workload_pods import WorkloadIndex
 from dra_reports.listings.gang_states import left_to_others
 from dra_reports.listings.job_list.eviction_risks import eviction_risk

@@ -12,7 +12,7 @@ from dra_reports.explain.job_rows import job_blocks
 from dra_reports.explain.node_rows import NodeGroup, ResourceServer, group_title
 from dra_reports.explain.request_counts import COUNT_HEADERS, RequestCount, count_cells, wording_below
 from dra_reports.explain.score_rows import score_blocks
-from dra_reports.explain.wait_summary import WaitSummary
+from dra_reports.explain.summary.wait_summary import WaitSummary
 from dra_reports.listings.instance_type_tables import reasons_text, supply_blocks
 from dra_reports.listings.volume_claims import volumes_table
 from dra_reports.text.blocks import Block, Paragraph, Table, paragraph

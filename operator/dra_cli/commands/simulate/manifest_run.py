@@ -29,7 +29,8 @@ from dra_cli.sources.shard_notes import mention_shards
 from dra_cli.terminal.output import emit
 from dra_reports.explain.explain_pod import Explanation, Listener, explain_with_supply
 from dra_reports.explain.shared_cache import ExplainCache
-from dra_reports.explain.wait_summary import WaitSummary, wait_summary
+from dra_reports.explain.summary.by_trials import wait_summary
+from dra_reports.explain.summary.wait_summary import WaitSummary
 from dra_reports.listings.device_census import plugin_totals
 from dra_reports.listings.fault_rows import fault_records
 from dra_reports.listings.simulation_result import Simulation

@@ -9,7 +9,8 @@ from dra_reports.explain.job_reports import MOST_SEARCHED_OBJECTS
 from dra_reports.explain.job_trial import PAGE_EFFORT
 from dra_reports.explain.position_rows import position_row
 from dra_reports.explain.shared_cache import ExplainCache
-from dra_reports.explain.wait_summary import WaitSummary, wait_summary
+from dra_reports.explain.summary.by_trials import wait_summary
+from dra_reports.explain.summary.wait_summary import WaitSummary
 from dra_reports.listings.simulation_result import Simulation
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.ids import ObjectKey

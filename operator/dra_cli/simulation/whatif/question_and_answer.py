@@ -6,7 +6,7 @@ from enum import Enum
 import msgspec
 
 from dra_cli.simulation.preview.queue_changes import QueueChange
-from dra_reports.explain.wait_summary import WaitSummary
+from dra_reports.explain.summary.wait_summary import WaitSummary
 from dra_reports.text.blocks import Table
 from dra_reports.text.problems import InputProblem
 from dra_scheduling.model.ids import ObjectKey

@@ -10,7 +10,7 @@ from dra_cases.gpu_clusters import cluster_of
 from dra_reports.explain.explain_pod import explain_with_supply
 from dra_reports.explain.job_trial import COMMAND_EFFORT
 from dra_reports.explain.shared_cache import ExplainCache
-from dra_reports.explain.wait_summary import wait_summary
+from dra_reports.explain.summary.by_trials import wait_summary
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.ids import ObjectKey

@@ -13,7 +13,8 @@ from dra_cli.manifests.load import SERVER_VERSION
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
 from dra_reports.explain.explain_pod import explain_briefly
 from dra_reports.explain.shared_cache import explain_cache
-from dra_reports.explain.wait_summary import NOT_ALL_TRIED, summary_in
+from dra_reports.explain.summary.by_trials import NOT_ALL_TRIED
+from dra_reports.explain.summary.of_snapshot import summary_in
 from dra_reports.listings.running_machines import attribute_text
 from dra_scheduling.model.slices import DeviceAttribute
 from dra_scheduling.wire import read_as

@@ -1,14 +1,11 @@
-"""The answer to "why does it wait": the cause, when it will start, and what would help.
+"""The summary for an administrator: the `WaitReason` of a fresh trial, and the remedies that were tried."""
 
-`dra explain` and the web view open with it, and show the tables of an `Explanation` afterwards.
-"""
-
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 
 from msgspec.structs import replace
 
-from dra_reports.explain.advice import Remedy, tried_remedies
+from dra_reports.explain.advice import tried_remedies
 from dra_reports.explain.attribute_values import existing_labels, existing_values
 from dra_reports.explain.cluster_changes import (
     Room,
@@ -29,33 +26,35 @@ from dra_reports.explain.node_source import Who, no_new_node
 from dra_reports.explain.other_schedulers import contesting_scheduler
 from dra_reports.explain.own_changes import RemedyKind, flavor_cause, near_queue, own_nodes_step, with_new_claims
 from dra_reports.explain.position_rows import PositionRow
-from dra_reports.explain.quota_waits import quota_wait_of
-from dra_reports.explain.shared_cache import ExplainCache, explain_cache
-from dra_reports.explain.workload_pods import ignored_keys
+from dra_reports.explain.shared_cache import ExplainCache
+from dra_reports.explain.summary.job_warnings import with_job
+from dra_reports.explain.summary.wait_summary import (
+    JUST_WAIT,
+    NEXT_ATTEMPT,
+    NOT_ON_THESE_NODES,
+    ONCE_FREE,
+    ONCE_READY,
+    PLACED,
+    STARTS,
+    UNDECIDED,
+    UNTIL_MENDED,
+    WAIT,
+    WaitSummary,
+    pods_called,
+    start_in_line,
+)
 from dra_reports.listings.eviction_rows import SHOWN
 from dra_reports.listings.instance_type_tables import reasons_text
-from dra_reports.listings.job_list.overruns import OVERRUN_TEXT, has_overrun, idle_text, idleness
-from dra_reports.listings.queue_states import use_text
-from dra_reports.snapshots.known_uids import with_known_names
-from dra_reports.snapshots.snapshot import Snapshot
 from dra_reports.snapshots.written_state import (
-    awaited_bind,
-    has_queues,
-    published,
-    published_queue,
-    why_no_position,
-    written_reason,
     written_wait,
 )
 from dra_reports.status.binding_quota import above_quota_text
 from dra_reports.status.fault_messages import faulty_nodes_text, lost_to_faults
-from dra_reports.status.group_status import INCOMPLETE, PENDING, group_report
-from dra_reports.status.partial_jobs import partial_job
-from dra_reports.waits.causes import BEING_BOUND, GANG, INSUFFICIENT, plain_reason
-from dra_reports.waits.phrases import EACH_POD, ONE_POD, line_of, sentence_of
-from dra_reports.waits.verdicts import OF_LIMITS, in_other_shard, verdict_on
-from dra_scheduling.allocation.refusals import NOT_ENOUGH
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal, did_you_mean, in_short
+from dra_reports.status.group_status import PENDING
+from dra_reports.waits.causes import plain_reason
+from dra_reports.waits.phrases import ONE_POD, line_of, sentence_of
+from dra_reports.waits.verdicts import OF_LIMITS, verdict_on
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
@@ -64,23 +63,13 @@ from dra_scheduling.cycle.attempts.stalled_rollouts import StalledRollout
 from dra_scheduling.cycle.attempts.yielding import yield_text
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED, combine
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED
-from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.job_placement import JobPlacement
-from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.jobs.remedies import (
-    UNCOUNTED_FRACTION,
-    MissingQueue,
-    has_uncounted_fraction,
-    job_at_risk,
-)
 from dra_scheduling.jobs.run_times import last_end
-from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bind_faults import KEEP_FAILING
 from dra_scheduling.model.crds.holds import Hold
-from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.events import BIND_FAILED
-from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason, stored_reason
+from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions import DEVICES_AS_PROMISED, LABELS_AS_PROMISED
 from dra_scheduling.provisioning import nominated_nodeclaim
@@ -88,204 +77,16 @@ from dra_scheduling.provisioning.gangs.waiting import awaits_node_for_victims
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import unused_nodes_for
 from dra_scheduling.provisioning.result import unplaced
 from dra_scheduling.queues.queue_tree import INVALID_QUEUE
-from dra_scheduling.queues.quota_waits import QuotaWait, QuotaWaitCause
 from dra_scheduling.state.assignments import Refused, Unschedulable, Waiting
 from dra_scheduling.state.gang_refusals import ObstacleKind
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, EvictionSettings, Prefer
 
-UNDECIDED = "the scheduler has not decided yet"
-UNKNOWN_START, UNTIL_MENDED = "unknown", "not before that is changed"
-ONCE_FREE = "once that room is free"
-NOT_ON_THESE_NODES = "not on the nodes as they are"
-ONCE_READY = "when its new node is ready"
-_STARTS = {WaitOutlook.NEEDS_CHANGE: UNTIL_MENDED, WaitOutlook.NEEDS_OTHER_NODES: NOT_ON_THESE_NODES}
-_PLACED = (NOMINATED, WAITING_FOR_VICTIMS)
-_OF_ROOM = (NOT_ENOUGH, INSUFFICIENT, GANG, NODE_RESERVED)
 NO_REMEDY = "no single change that was tried lets it start"
 NODE_ON_OFFER = "; a NodePool offers a node that would take the pod"
 RIVALS = "other waiting jobs may come first"
-NEXT_ATTEMPT = "at the scheduler's next attempt"
 ONCE_BOUND = "once a bind succeeds"
-WAIT = "wait: "
-JUST_WAIT = f"{WAIT}it is expected to start without any change"
 UNTIL_GIVEN_UP = f"{WAIT}if that node refuses it for DRA_GATE_TIMEOUT_SECONDS, it is given up, and another is planned"
 NOT_ALL_TRIED = "none was found, but the job is too large to try every change"
-
-
-class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
-    """Why the `subject` waits, in phrases for people.
-
-    With any one of the `remedies` it would start; with `is_for_next_pod`, only the next of its independent pods.
-    `first_step` removes the cause, but is not known to be enough. `no_remedy` stands in for both.
-    The `note` says what has to be recreated for the remedies.
-    """
-
-    subject: str
-    cause: str
-    reason: str = PENDING
-    """The `cause` as the word that lists have."""
-    start: str = UNKNOWN_START
-    remedies: tuple[Remedy, ...] = ()
-    is_for_next_pod: bool = False
-    first_step: str = ""
-    no_remedy: str = ""
-    note: str = ""
-    warnings: tuple[str, ...] = ()
-    within_quota: QuotaWait | None = None
-    above_quota: str = ""
-    queue: str = ""
-    """Its queue and what that holds, for a user who may not list the Queues."""
-    details: str = ""
-    """For that user, the scheduler's whole message, unless that is the `cause`."""
-
-    fits_on: str = ""
-    """The nodes that would take it at the scheduler's next attempt."""
-
-    @property
-    def may_wait(self) -> bool:
-        """Whether the job needs no change, and its remedies only let it start sooner."""
-        return self.first_step.startswith(WAIT)
-
-    @property
-    def rows(self) -> Iterator[tuple[str, str]]:
-        """The labels and their texts, in the order in which they are shown."""
-        yield "Why", self.cause
-        if wait := self.within_quota:
-            yield "Quota", f"within it; {wait.detail} ({wait.cause.value}: {wait.remedy})"
-        elif self.above_quota:
-            yield "Quota", f"above it; {self.above_quota}"
-        yield from ((label, text) for label, text in (("Details", self.details), ("Queue", self.queue)) if text)
-        yield "Start", self.start
-        step, label = ("Would help", "To start sooner") if self.may_wait else ("First step", "Would help")
-        if self.first_step:
-            yield step, self.first_step
-        for number, one in enumerate(self.remedies):
-            yield "Or" if number else "For the next pod" if self.is_for_next_pod else label, one.text
-        if self.no_remedy:
-            yield "Would help", self.no_remedy
-        if self.note:
-            yield "Note", self.note
-        yield from (("Warning", one) for one in self.warnings)
-
-
-def summary_in(
-    snapshot: Snapshot, found: Explanation, siblings: Sequence[Pod] = (), effort: int = COMMAND_EFFORT
-) -> WaitSummary:
-    """Return `wait_summary` with the mistakes that only a snapshot shows: a queue of another shard, and ignored keys.
-
-    A user who may not read what the scheduler decided from gets what it wrote.
-    """
-    cluster, pod = snapshot.cluster, found.pod
-    if snapshot.is_partial:
-        summary = _named(cluster, pod, _as_written(snapshot, found))
-    else:
-        kept, eviction = explain_cache(snapshot), snapshot.settings.eviction
-        summary = wait_summary(kept, found, snapshot.now, eviction, siblings=siblings, effort=effort)
-        summary = replace(summary, cause=with_known_names(snapshot, summary.cause))
-    # A node that a NodePool offers is not planned yet in files.
-    may_search = effort > 0 and not (found.supply and not found.supply.refusals)
-    summary = replace(summary, within_quota=quota_wait_of(snapshot, pod, may_search=may_search))
-    summary = _with_quota_remedy(_until_unprotected(summary, found.line))
-    if snapshot.shard and (mistake := in_other_shard(cluster, pod, snapshot.shard.scope.other_shard_of)):
-        return replace(
-            summary, cause=mistake.cause, reason=INVALID_QUEUE, start=UNTIL_MENDED, first_step=mistake.remedy
-        )
-    ignored = ignored_keys(snapshot, pod)
-    if QUEUE_LABEL in ignored and missing_queue(cluster, pod) == MissingQueue(DEFAULT_QUEUE):
-        key = ignored.pop(QUEUE_LABEL)
-        summary = replace(summary, cause=f"{summary.cause}. The {key}", first_step=key.remedy, remedies=(), note="")
-    return replace(summary, warnings=(*summary.warnings, *(f"the {one}: {one.remedy}" for one in ignored.values())))
-
-
-def _as_written(snapshot: Snapshot, found: Explanation) -> WaitSummary:
-    cluster, line, pod = snapshot.cluster, found.line, found.pod
-    if bind := awaited_bind(snapshot, [pod]):
-        return WaitSummary(subject="", cause=bind.message, reason=BEING_BOUND, start="once that wait is over")
-    job, why = cluster.jobs.job_of(pod), written_wait(pod) or plain_reason(PENDING, UNDECIDED)
-    cause = sentence_of(why, _who(pod, [pod, *other_members(cluster, pod)])) or why.cause
-    start, step = _start(line) if line else f"{UNKNOWN_START}; {why_no_position(snapshot, job)}", why.remedy
-    name, queue = job.charged_queue if has_queues(snapshot) else "", published_queue(snapshot, job)
-    listed = published(snapshot).jobs.get(job.key)
-    above = listed.above_quota if listed and why.can_wait and why.cause not in _PLACED else ""
-    is_expected = bool(line and line.expected_start)
-    if why.cause in _PLACED:
-        start = start if is_expected else ONCE_READY if why.cause == NOMINATED else ONCE_FREE
-    elif not why.can_wait:
-        start, known = _STARTS[why.outlook], {one for _, one in published(snapshot).queues}
-        cause += did_you_mean(job.queue, known - {job.queue}) if why.cause == INVALID_QUEUE else ""
-    elif is_expected:
-        step = JUST_WAIT
-    elif why.within_quota in QuotaWaitCause:
-        step = QuotaWaitCause(why.within_quota).remedy
-    elif above and why.cause in _OF_ROOM:
-        smaller = "" if queue and queue.quota == "0" else "ask for less at once, or "
-        step = f"to start sooner, {smaller}have an administrator raise the quota"
-    message = written.message if (written := written_reason([pod])) else ""
-    details = (
-        "" if message == why.detail else cluster.jobs.named(with_known_names(snapshot, message), pod.key.namespace)
-    )
-    return WaitSummary(
-        subject="",
-        cause=with_known_names(snapshot, cause + (why.no_new_node and f". No new node: {why.no_new_node}")),
-        reason=why.cause,
-        start=start,
-        first_step=step,
-        above_quota=above,
-        queue=f"{name}, which {use_text(queue)}" if name and queue and queue.quota else name,
-        details=details,
-    )
-
-
-def _until_unprotected(summary: WaitSummary, line: PositionRow | None) -> WaitSummary:
-    """Return the summary with the advice to wait until the job may evict, unless it is expected to start sooner."""
-    end = summary.within_quota.protected_until if summary.within_quota else ""
-    if not end or (line and line.expected_start and line.expected_start <= end):
-        return summary
-    remedies = tuple(one for one in summary.remedies if one.kind is not RemedyKind.JOBS_END)
-    step = f"{WAIT}from {end} on, the pods in its way may be evicted for it"
-    return replace(summary, first_step=step, remedies=remedies, no_remedy="")
-
-
-def _with_quota_remedy(summary: WaitSummary) -> WaitSummary:
-    """Return the summary with the remedy for its wait within quota, if the trials have found none but to wait."""
-    wait, kinds = summary.within_quota, {one.kind for one in summary.remedies}
-    if wait is None or wait.passes_with_time or summary.first_step or kinds != {RemedyKind.JOBS_END}:
-        return summary
-    return replace(summary, first_step=wait.remedy)
-
-
-def without_scheduler(summary: WaitSummary, absence: str) -> WaitSummary:
-    """Return the summary for a cluster in which no scheduler runs."""
-    if summary.start != NEXT_ATTEMPT:
-        return replace(summary, warnings=(f"{absence}; see `dra doctor`", *summary.warnings))
-    cause = f"it fits on {summary.fits_on} now, but {absence}"
-    return replace(summary, cause=cause, start="once a scheduler runs", first_step="see `dra doctor`")
-
-
-def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
-    """Return a mistake in the pod's Job, a lost member or room, an uncounted fraction, an overrun, idle GPUs."""
-    gang = cluster.jobs.job_of(pod)
-    job = cluster.jobs.batch_job_of(pod) if gang.is_gang else None
-    mistake = job and job_at_risk(cluster.jobs, pod, job)
-    loss = _loss(cluster, gang) if gang.key in cluster.jobs.groups else ""
-    # A refusal is the cause already.
-    is_uncounted = not cluster.jobs.kueue.refuses_fractions and has_uncounted_fraction(cluster.jobs, pod)
-    losing = (stored := stored_reason(pod)) and stored.lost_room
-    is_over = cluster.run_limits.pods and has_overrun(cluster, (pod, *cluster.jobs.members(gang)))
-    overrun = is_over and f"{cluster.jobs.name_of(gang.key)} {OVERRUN_TEXT}"
-    run = (pod, *cluster.jobs.members(gang)) if cluster.idle_jobs.pods and gang.is_one_run else (pod,)
-    idle = (spell := idleness(cluster, run)) and f"{cluster.jobs.name_of(gang.key)} {idle_text(spell)}"
-    in_part = (hint := partial_job(cluster, pod)) and hint.text("runs")
-    found = mistake, in_part, loss, losing, is_uncounted and UNCOUNTED_FRACTION, overrun, idle
-    return tuple(str(one) for one in found if one)
-
-
-def _loss(cluster: Cluster, gang: Job) -> str:
-    report = group_report(cluster, gang, {})
-    if report.stale:
-        return f"{report.stale.message}; its remaining pods may be evicted when the grace period ends"
-    is_short = report.placed and report.scheduled.reason == INCOMPLETE
-    return f"{cluster.jobs.name_of(gang.key)} runs below its minimum: {report.scheduled.message}" if is_short else ""
 
 
 def wait_summary(
@@ -315,7 +116,7 @@ def wait_summary(
             rollout = cluster.jobs.rollouts.of(pod)
             if rollout and rollout.is_under_way:
                 summary = replace(summary, cause=f"{summary.cause}; {StalledRollout(rollout).cause}")
-    return _named(cluster, pod, summary)
+    return with_job(cluster, pod, summary)
 
 
 def _with_supply(summary: WaitSummary, trial: JobTrial, found: Explanation, now: str) -> WaitSummary:
@@ -361,17 +162,6 @@ def _or_waiting(summary: WaitSummary, line: PositionRow | None) -> WaitSummary:
     return summary
 
 
-def _named(cluster: Cluster, pod: Pod, summary: WaitSummary) -> WaitSummary:
-    jobs, namespace = cluster.jobs, pod.key.namespace
-    member, job = jobs.membership(pod), jobs.job_of(pod)
-    return replace(
-        summary,
-        subject=str(jobs.name_of(member.job if member else job.key)),
-        cause=jobs.named(summary.cause, namespace, job.fault.reason if job.fault else ""),
-        warnings=warnings_about(cluster, pod),
-    )
-
-
 def _awaited(cluster: Cluster, found: Explanation) -> WaitSummary | None:
     """Return the summary of a pod whose place is decided."""
     if promise := promise_text(cluster, found.pod):
@@ -396,7 +186,7 @@ def _groups(kept: ExplainCache, found: Explanation) -> Sequence[NodeGroup]:
 def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], eviction: EvictionSettings) -> WaitSummary:
     cluster, effort, placement = trial.cluster, trial.effort, trial.placement()
     stored = written_wait(found.pod)
-    if stored and stored.cause in _PLACED and not placement.assignments:
+    if stored and stored.cause in PLACED and not placement.assignments:
         # Only the scheduler's plan knows whom the room is for.
         start = ONCE_READY if stored.cause == NOMINATED else ONCE_FREE
         return WaitSummary(subject="", cause=sentence_of(stored, ONE_POD), reason=stored.cause, start=start)
@@ -416,11 +206,11 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
     elif is_hopeless and all(one.view.shortage for one in groups):
         step = next((one.text for one in with_new_claims(trial)), "")
     never = partial(_never, cluster, found, effort, is_hopeless=is_hopeless)
-    start = _start_of(found, eviction, never) if why.can_wait else _STARTS[why.outlook]
+    start = _start_of(found, eviction, never) if why.can_wait else STARTS[why.outlook]
     if awaits_node_for_victims(cluster, cluster.jobs.job_of(found.pod)):
         start = "once the new nodes of its gang are ready, and victims have made room for the rest"
     summary = WaitSummary(subject="", cause=cause, reason=why.cause, start=start, first_step=step)
-    if not (will_evict or found.reasons or start in _STARTS.values()):
+    if not (will_evict or found.reasons or start in STARTS.values()):
         summary = replace(summary, above_quota=above_quota_text(cluster, found.pod))
     return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort, found.line)
 
@@ -452,7 +242,7 @@ def _with_findings(
     trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], why: WaitReason, *, is_hopeless: bool
 ) -> str:
     """Return the cause in a sentence, with what only asking every rule on every node shows."""
-    cluster, pod, who = trial.cluster, found.pod, _who(trial.lead, trial.pods)
+    cluster, pod, who = trial.cluster, found.pod, pods_called(trial.lead, trial.pods)
     cause = sentence_of(why, who)
     if (
         why.cause == INVALID_QUEUE
@@ -525,7 +315,7 @@ def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> 
     is_later = written and found.line and seconds_of(found.line.expected_start or "") > trial.cluster.clock.now + 1
     if is_later or (not trial.starts() and not trial.is_spent):
         cause = f"there is room on {nodes}, but {RIVALS}"
-        return WaitSummary(subject="", cause=cause, start=_start(found.line))
+        return WaitSummary(subject="", cause=cause, start=start_in_line(found.line))
     last = f"the scheduler last wrote: {line_of(written)}" if written and written.detail else UNDECIDED
     return WaitSummary(subject="", cause=f"it fits on {nodes} now; {last}", start=NEXT_ATTEMPT, fits_on=nodes)
 
@@ -551,23 +341,6 @@ def _in_cooldown(trial: JobTrial, cooling: Sequence[Hold]) -> WaitSummary:
     return WaitSummary(subject="", cause=cause, start=start if is_first else f"{start}, but {RIVALS}")
 
 
-def _who(lead: Pod, every: Sequence[Pod]) -> str:
-    pods, spec = [one for one in every if not is_stand_in(one)], lead.spec
-    if len(pods) == 1:
-        return ONE_POD
-    wanted = [one.resources for one in spec.containers], spec.resource_claims
-    are_equal = all(
-        ([each.resources for each in one.spec.containers], one.spec.resource_claims) == wanted for one in pods
-    )
-    return EACH_POD if are_equal else f"pod {lead.key.name}"
-
-
-def _start(line: PositionRow | None) -> str:
-    if line is None:
-        return UNKNOWN_START
-    return "; ".join(filter(None, (line.start or UNKNOWN_START, f"position {line.place}", line.reserved, line.behind)))
-
-
 def _never(cluster: Cluster, found: Explanation, effort: int, *, is_hopeless: bool) -> str:
     """Return the start of a job of which only a trial shows that the end of all others would not help, else nothing."""
     if is_hopeless:
@@ -582,7 +355,7 @@ def _never(cluster: Cluster, found: Explanation, effort: int, *, is_hopeless: bo
 
 def _start_of(found: Explanation, eviction: EvictionSettings, never: Callable[[], str]) -> str:
     """Return when a job starts that does not fit. `never` has the answer where waiting cannot help."""
-    start = _start(found.line) + (f"; {found.job.unmoved}" if found.job and found.job.unmoved else "")
+    start = start_in_line(found.line) + (f"; {found.job.unmoved}" if found.job and found.job.unmoved else "")
     if found.job and (choice := found.job.victims):
         evicted = f"the eviction of {in_short(choice.victims, SHOWN)}" if choice.victims else "terminating pods end"
         if choice.victims and found.supply and not found.supply.refusals and eviction.prefer is Prefer.PROVISION:

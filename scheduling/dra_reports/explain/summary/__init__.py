@@ -1,0 +1,1 @@
+"""The short answer that `dra explain` and the web view open with."""

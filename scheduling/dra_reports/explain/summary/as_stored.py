@@ -1,0 +1,79 @@
+"""The summary for a user of one namespace, from what the scheduler has stored on the pod and in the QueueView."""
+
+from dra_reports.explain.explain_pod import Explanation
+from dra_reports.explain.summary.wait_summary import (
+    JUST_WAIT,
+    ONCE_FREE,
+    ONCE_READY,
+    PLACED,
+    STARTS,
+    UNDECIDED,
+    UNKNOWN_START,
+    WaitSummary,
+    pods_called,
+    start_in_line,
+)
+from dra_reports.listings.queue_states import use_text
+from dra_reports.snapshots.known_uids import with_known_names
+from dra_reports.snapshots.snapshot import Snapshot
+from dra_reports.snapshots.written_state import (
+    awaited_bind,
+    has_queues,
+    published,
+    published_queue,
+    why_no_position,
+    written_reason,
+    written_wait,
+)
+from dra_reports.status.group_status import PENDING
+from dra_reports.waits.causes import BEING_BOUND, GANG, INSUFFICIENT, plain_reason
+from dra_reports.waits.phrases import sentence_of
+from dra_scheduling.allocation.refusals import NOT_ENOUGH
+from dra_scheduling.basics.refusals import did_you_mean
+from dra_scheduling.cycle.allocate import other_members
+from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
+from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
+from dra_scheduling.queues.queue_tree import INVALID_QUEUE
+from dra_scheduling.queues.quota_waits import QuotaWaitCause
+
+_OF_ROOM = (NOT_ENOUGH, INSUFFICIENT, GANG, NODE_RESERVED)
+
+
+def stored_summary(snapshot: Snapshot, found: Explanation) -> WaitSummary:
+    """Return the summary of a pending pod, still without its subject and warnings."""
+    cluster, line, pod = snapshot.cluster, found.line, found.pod
+    if bind := awaited_bind(snapshot, [pod]):
+        return WaitSummary(subject="", cause=bind.message, reason=BEING_BOUND, start="once that wait is over")
+    job, why = cluster.jobs.job_of(pod), written_wait(pod) or plain_reason(PENDING, UNDECIDED)
+    cause = sentence_of(why, pods_called(pod, [pod, *other_members(cluster, pod)])) or why.cause
+    start, step = start_in_line(line) if line else f"{UNKNOWN_START}; {why_no_position(snapshot, job)}", why.remedy
+    name, queue = job.charged_queue if has_queues(snapshot) else "", published_queue(snapshot, job)
+    listed = published(snapshot).jobs.get(job.key)
+    above = listed.above_quota if listed and why.can_wait and why.cause not in PLACED else ""
+    is_expected = bool(line and line.expected_start)
+    if why.cause in PLACED:
+        start = start if is_expected else ONCE_READY if why.cause == NOMINATED else ONCE_FREE
+    elif not why.can_wait:
+        start, known = STARTS[why.outlook], {one for _, one in published(snapshot).queues}
+        cause += did_you_mean(job.queue, known - {job.queue}) if why.cause == INVALID_QUEUE else ""
+    elif is_expected:
+        step = JUST_WAIT
+    elif why.within_quota in QuotaWaitCause:
+        step = QuotaWaitCause(why.within_quota).remedy
+    elif above and why.cause in _OF_ROOM:
+        smaller = "" if queue and queue.quota == "0" else "ask for less at once, or "
+        step = f"to start sooner, {smaller}have an administrator raise the quota"
+    message = written.message if (written := written_reason([pod])) else ""
+    details = (
+        "" if message == why.detail else cluster.jobs.named(with_known_names(snapshot, message), pod.key.namespace)
+    )
+    return WaitSummary(
+        subject="",
+        cause=with_known_names(snapshot, cause + (why.no_new_node and f". No new node: {why.no_new_node}")),
+        reason=why.cause,
+        start=start,
+        first_step=step,
+        above_quota=above,
+        queue=f"{name}, which {use_text(queue)}" if name and queue and queue.quota else name,
+        details=details,
+    )
