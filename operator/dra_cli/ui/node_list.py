@@ -49,10 +49,9 @@ class NodeLine(NamedTuple):
         """The models of its devices."""
         return ", ".join(map(str, self.devices.models))
 
-    @property
-    def states(self) -> set[str]:
-        """Its own states, and those of its devices."""
-        return {*dict(self.notes), *(name for name, count in self.counts.by_state.items() if count)}
+    def is_in(self, state: str) -> bool:
+        """Whether the node is in this state, or any of its devices."""
+        return state in dict(self.notes) or bool(self.counts.by_state.get(state))
 
 
 def nodes_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
@@ -71,7 +70,7 @@ def nodes_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
         and (not request.search or request.finds(one.state.node.name, one.rack, one.devices.words, one.remarks))
     ]
     known = dict.fromkeys((*NODE_STATES, *COUNTED_STATES))
-    passing = [one for one in selected if state not in known or state in one.states]
+    passing = [one for one in selected if state not in known or one.is_in(state)]
     keys: SortKeys[NodeLine] = {
         "node": lambda one: one.state.node.name,
         "rack": lambda one: one.rack,
@@ -81,7 +80,9 @@ def nodes_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
         "free-memory": lambda one: one.state.free.get(MEMORY, 0),
         "state": lambda one: " ".join(dict(one.notes)),
     }
-    whole, found = added_counts(one.counts for one in passing), set[str]().union(*(one.states for one in selected))
+    whole = added_counts(one.counts for one in passing)
+    found = {word for one in selected for word, _ in one.notes}
+    found.update(present_states((one.counts for one in selected), always=()))
     elsewhere = (devices for name, devices in report.nodes.items() if name not in cluster.nodes)
     values = {
         "nodes": request.paged(passing, keys=keys),

@@ -141,8 +141,9 @@ class DeviceCounts(NamedTuple):
     @property
     def by_state(self) -> dict[str, int]:
         """The count of each of `COUNTED_STATES`. They add up to the total."""
-        counts = {name: getattr(self, name) for name in COUNTED_STATES}
-        return counts | {USED: self.used - self.faulty, FREE: self.free - self.stranded}
+        used, free = self.used - self.faulty, self.free - self.stranded
+        counts = used, free, self.stranded, self.held, self.tainted, self.cordoned, self.overlapped, self.broken
+        return dict(zip(COUNTED_STATES, counts, strict=True))
 
 
 def counts_of(entries: Iterable[DeviceEntry]) -> DeviceCounts:

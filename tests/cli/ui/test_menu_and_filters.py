@@ -131,6 +131,8 @@ def test_a_node_that_is_faulty_by_a_condition_has_no_taint_and_a_warning():
     for target in ("/nodes?state=faulty", "/nodes?state=broken", "/nodes/n", "/devices"):
         page = site.get(target).html
         assert ("condition GpuMemWatch" in page, "node-fault" in page) == (True, False)
+    states = re.search('name="state">(.*?)</select>', site.get("/nodes").html)[1]
+    assert re.findall(r'value="(\w+)"', states) == ["faulty", "broken"]
     assert re.findall('class="badge[^>]*>([^<]*)', site.get("/devices").html) == ["faulty"]
     assert ">n</a> (faulty)" in element(site.get("/").html, "broken-nodes")
     assert "broken-nodes" not in site.get("/?namespace=other").html
