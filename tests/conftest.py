@@ -41,7 +41,7 @@ settings.register_profile("long", UNTIMED, max_examples=5_000)
 settings.register_profile(sampling.PROFILE, UNTIMED, derandomize=True, max_examples=100 // sampling.EVERY)
 
 # The second half of the tests does not read these folders, which hold most of the first.
-WITHOUT_SERVER = tuple(Path(__file__).with_name(name) for name in ("scheduling", "kube_cel", "soak"))
+WITHOUT_SERVER = tuple(Path(__file__).with_name(name) for name in ("scheduling", "reports", "kube_cel", "soak"))
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -441,6 +441,6 @@ def _with_room_for_the_end(clauses: list[Clause]) -> list[Clause]:
     cause, *rest = (one for one in clauses if one.forms and one.forms[0].rank is Keep.ESSENTIAL)
     room = LONGEST_MESSAGE - sum(len(one.forms[0].text) + len("; ") for one in rest)
     lead = cause.lead and shortened(cause.lead.rstrip(), max(room - SHORTEST_PART, SHORTEST_PART)) + " "
-    first = Form(Keep.ESSENTIAL, shortened(cause.forms[0].text, max(room - len(lead), SHORTEST_PART)))
+    first = cause.forms[0]._replace(text=shortened(cause.forms[0].text, max(room - len(lead), SHORTEST_PART)))
     cut = (one._replace(forms=[first, *one.forms[1:]]) if one is cause else one for one in clauses)
     return [one._replace(lead=lead) if one.lead == cause.lead else one for one in cut]

@@ -1,4 +1,4 @@
-"""How Queues and pods store the cause of a wait within quota."""
+"""How Queues store the cause of a wait within quota."""
 
 from pathlib import Path
 
@@ -12,17 +12,13 @@ from dra_scheduling.queues.quota_waits import (
     QuotaWait,
     QuotaWaitCase,
     QuotaWaitCause,
-    stored_cause,
     stored_wait,
-    with_cause,
     with_wait,
 )
 from dra_scheduling.wire import write_value
 
 QUEUE_CRD = Path(__file__).parents[3] / "crds/scheduling.run.ai_queues.yaml"
 WAIT = QuotaWait(job="Job b/train", cause=QuotaWaitCause.MIN_RUNTIME, detail="pod a/x: it is young")
-END = "; waits within quota: MinRuntime"
-START = "expected to start by 2026-05-04T15:00:00Z"
 
 
 def test_a_status_gives_its_wait_back_and_keeps_its_time_while_any_job_waits():
@@ -58,22 +54,6 @@ def test_a_condition_without_the_fields_is_shown_as_it_is():
     found = stored_wait(replace(with_wait(QueueStatus(), WAIT, "now"), within_quota=None))
 
     assert (found.job, found.cause, found.detail, str(found)) == ("", WAIT.cause, str(WAIT), str(WAIT))
-
-
-@pytest.mark.parametrize(
-    ("message", "kept"),
-    [
-        ("no room; see more", "no room; see more"),
-        (f"no room; {'word ' * 9}; see more", "no room; " + "word " * 9),
-        (f"no room; {'word ' * 9}; {START}; see more", f"no room; {START}"),
-        (f"no room, {'word ' * 18}", "no room, " + "word " * 9 + "..."),
-    ],
-)
-def test_a_message_gives_way_from_its_end_but_keeps_its_cause_and_start(message, kept):
-    found = with_cause(message, QuotaWaitCause.MIN_RUNTIME, 90)
-
-    assert found == kept + END
-    assert (stored_cause(found), stored_cause(message)) == (QuotaWaitCause.MIN_RUNTIME, None)
 
 
 @pytest.mark.parametrize("cause", QuotaWaitCause)

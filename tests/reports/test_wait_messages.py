@@ -15,6 +15,7 @@ from dra_cases.command import as_list, dra
 from dra_cases.foreign_site import ForeignSite
 from dra_cases.gpu_clusters import cluster_of, objects, objects_of
 from dra_cases.stuck_jobs import FLAWS, MINIMUM, NOW, sound_job
+from dra_cases.told_waits import says, told_in
 from dra_cases.victim_worlds import VictimWorld
 from dra_cases.web_sites import site_of_files
 from dra_histories.manifests import RACK, RESOURCES, claim_spec, manifest
@@ -22,8 +23,9 @@ from dra_operating.planning import World
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_operator.roles.scheduler.role import with_short_messages
 from dra_operator.roles.scheduler.samplers.gang_jobs import GangJobSampler
-from dra_reports.listings.wait_causes import cause_of
 from dra_reports.status.wait_messages import for_people, wait_text
+from dra_reports.status.wait_text import LONGEST_MESSAGE, WaitText
+from dra_reports.waits.causes import pending_cause
 from dra_scheduling.allocation.refusals import gave_up
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import SHOWN_REASONS, UNRECORDED, FoldedReason, fold, one_line
@@ -42,6 +44,7 @@ from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.metadata.wait_reason import WaitReason
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.model.slices import DeviceClass
@@ -71,23 +74,18 @@ def gang(name="big", gpus=4, minimum=2, **spec):
     return [read(job), read(group), *objects({"pods": pods})]
 
 
-def says(world, seconds=0.0, **more):
-    rounds = world.run(seconds)
-    told = (for_people(world.scheduler.cluster, one, **more) for one in rounds)
-    return {one.pod.metadata.name: one.message for each in told for one in each.conditions}
-
-
 @pytest.mark.parametrize("name", ["big", "a-very-long-name-" * 3 + "end"])
 def test_a_gang_says_its_shortage_and_then_its_time(name):
     world = VictimWorld([*objects_of({"nodes": NODES, "pods": {"busy": BUSY}}), *gang(name)])
 
-    message = (says(world) | says(world, 1000) | says(world, 1000))[f"{name}-0"]
+    told = (told_in(world) | told_in(world, 1000) | told_in(world, 1000))[f"{name}-0"]
+    message = told.message
 
     assert "PodGroup default/pg-" in world.says[f"{name}-0"]
     assert message.startswith(f"Job {name} does not fit: 0/2 nodes fit: on 2: ")
     assert len(message) <= 250
     assert message.index("needs 4 matching free") < message.index(" by 20") < message.index("dra explain")
-    assert cause_of("GangDoesNotFit", message, lambda: True)[0].title == "Too few free devices"
+    assert pending_cause(told.reason).title == "Too few free devices"
 
 
 def test_a_pod_behind_a_gang_names_its_job_however_little_room_is_left():
@@ -299,8 +297,13 @@ def test_the_remedy_for_the_nodes_that_kueue_chose_outlasts_long_names():
     assert "use a ResourceFlavor without a topologyName" in wait_text(site.scheduler.cluster, outcome).message
 
 
-def test_a_gang_says_in_which_domain_the_room_is_lacking():
-    site = ForeignSite(1, 1)
+@pytest.mark.parametrize(
+    ("gpus", "text"), [(2, f"in the {RACK} that comes closest"), (1, f"not fit in one {RACK}, even an empty one")]
+)
+def test_a_gang_says_in_which_domain_the_room_is_lacking(gpus, text):
+    site = ForeignSite(gpus, 1)
+    site.pods("busy", nodeSelector={RACK: "r0"})
+    assert site.run() == {"busy": "n0"}
     annotations = {"annotations": {"kueue.x-k8s.io/podset-required-topology": RACK}}
     site.save(kueue_workload("w", {"main": 2}))
     site.pods("a b", merged(admitted_as("w"), annotations))
@@ -308,7 +311,7 @@ def test_a_gang_says_in_which_domain_the_room_is_lacking():
 
     *_, outcome = (one for decisions in site.due() for one in decisions.conditions)
 
-    assert f"in the {RACK} that comes closest" in wait_text(site.scheduler.cluster, outcome).message
+    assert text in wait_text(site.scheduler.cluster, outcome).message
 
 
 def reserved_for(job):
@@ -436,12 +439,34 @@ def test_the_least_important_clause_goes_first_and_the_order_stays():
     near = Clause([Form(0, "on 1: near"), Form(3, "on 1: very near")], "no: ")
     clauses = [Clause([Form(2, "on 9: far")], "no: "), near, Clause([Form(1, "soon")])]
 
-    assert [fitted(clauses, room) for room in (99, 31, 20, 14)] == [
+    assert ["; ".join(fitted(clauses, room).texts) for room in (99, 31, 20, 14)] == [
         "no: on 9: far; on 1: very near; soon",
         "no: on 9: far; on 1: near; soon",
         "no: on 1: near; soon",
         "no: on 1: near",
     ]
+
+
+START, FILLER = "expected to start by 2026-05-04T15:00:00Z", "word " * 41
+
+
+@pytest.mark.parametrize(
+    ("clauses", "kept"),
+    [
+        (("no room",), "no room; see more"),
+        (("no room", FILLER), f"no room; {FILLER}"),
+        (("no room", FILLER, START), f"no room; {START}"),
+        ((f"no room, {FILLER * 2}",), f"no room, {FILLER}..."),
+    ],
+)
+def test_a_message_gives_way_from_its_end_to_a_wait_within_quota_but_keeps_its_cause_and_start(clauses, kept):
+    text = WaitText(WaitReason(cause="NotEnoughDevices"), clauses, "see more", (START, START))
+
+    message, reason = text.to_store("MinRuntime")
+
+    assert message == f"{kept}; waits within quota: MinRuntime"
+    assert len(message) <= LONGEST_MESSAGE
+    assert (reason.within_quota, text.to_store()[1].within_quota) == ("MinRuntime", "")
 
 
 @pytest.mark.parametrize(

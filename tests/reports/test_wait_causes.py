@@ -10,16 +10,18 @@ from dra_builders.timed_worlds import maintenance
 from dra_builders.values import node
 from dra_builders.worlds import made
 from dra_cases.call_counts import calls_to
-from dra_cases.command import as_list, dra
+from dra_cases.command import dra
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.stuck_jobs import CLASS, FLAWS, MINIMUM, NOW, RUN_TIME, manifest, sound_job
+from dra_cases.told_waits import in_a_file, says, told_in, wait_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_cases.web_sites import site_of_files
 from dra_operating.planning import World
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_operator.api_resources import POD_GROUPS
-from dra_reports.listings.wait_causes import cause_of
-from dra_reports.status.wait_messages import for_people
+from dra_reports.status.wait_messages import for_people, wait_text
+from dra_reports.waits.causes import pending_cause
+from dra_reports.waits.phrases import line_of
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.decisions import NO_DECISIONS
 from dra_scheduling.gangs.empty_nodes import _pods_on, too_large
@@ -27,21 +29,11 @@ from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.wire import read
 
 EVERY_RETRY_SECONDS = 400
-
-
-def says(world, seconds=0.0):
-    told = (for_people(world.scheduler.cluster, one) for one in world.run(seconds))
-    return {one.pod.metadata.name: one.message for each in told for one in each.conditions}
-
-
-def in_a_file(stuck, tmp_path):
-    (path := tmp_path / "cluster.json").write_text(as_list(stuck.objects))
-    return "-f", str(path), "--now", NOW
+FIVE_GPUS = f"needs 5 devices of class {CLASS} on one node; no node has more than 4"
 
 
 def condition_of(stuck, tmp_path):
-    snapshot = site_of_files(*in_a_file(stuck, tmp_path)).snapshot
-    return next(text for name, text in says(VictimWorld(snapshot.objects)).items() if name.startswith("job"))
+    return wait_of(stuck, tmp_path).message
 
 
 def template(name):
@@ -78,7 +70,7 @@ def test_a_gang_that_is_larger_than_every_rack_blames_no_reservation(tmp_path):
 
     condition = condition_of(stuck, tmp_path)
 
-    assert condition.startswith(f"Job job does {cause}")
+    assert condition.startswith(f"Job job: it does {cause}")
     assert "reserved" not in condition
     assert f"it does {cause}" in " ".join(dra("explain", "job", "job", *in_a_file(stuck, tmp_path)).out.split())
 
@@ -105,8 +97,7 @@ def test_a_pod_that_is_larger_than_every_node_blames_no_reservation(tmp_path):
 
     condition = condition_of(stuck, tmp_path)
 
-    assert condition.startswith("no node has what the pod needs, even an empty one; on 1: ")
-    assert "needs 5 matching" in condition
+    assert condition.startswith(f"{FIVE_GPUS}; waiting for other jobs does not help; ")
     assert "reserved" not in condition
 
 
@@ -120,7 +111,7 @@ def test_pods_of_different_sizes_before_one_reserved_node_do_not_share_a_message
 
     said = says(VictimWorld(site_of_files(*in_a_file(stuck, tmp_path)).snapshot.objects))
 
-    assert said["huge"].startswith("no node has what the pod needs")
+    assert said["huge"].startswith(FIVE_GPUS)
     assert "on 1: reserved for" in next(text for name, text in said.items() if name.startswith("job"))
 
 
@@ -142,7 +133,7 @@ def test_surplus_members_of_different_sizes_do_not_share_a_message(tmp_path):
     said = says(VictimWorld(site_of_files(*in_a_file(stuck, tmp_path)).snapshot.objects))
 
     assert all("on 1: reserved for" in said[one] for one in ("modest", "small"))
-    assert all(said[one].startswith("no node has what the pod needs") for one in ("huge", "vast"))
+    assert all(said[one].startswith(f"PodGroup g: {FIVE_GPUS}") for one in ("huge", "vast"))
 
 
 def test_large_nodes_outside_of_every_rack_are_not_said_to_be_missing(tmp_path):
@@ -153,7 +144,7 @@ def test_large_nodes_outside_of_every_rack_are_not_said_to_be_missing(tmp_path):
         one["spec"]["devices"].append(one["spec"]["devices"][0] | {"name": "fifth"})
     stuck.request["count"] = 5
 
-    assert condition_of(stuck, tmp_path).startswith("no node in any rack has what Job job needs")
+    assert condition_of(stuck, tmp_path).startswith("Job job: no node in any rack has what it needs")
 
 
 def test_the_nodes_are_counted_once_for_equal_pods_of_many_namespaces(tmp_path):
@@ -169,16 +160,20 @@ def test_the_nodes_are_counted_once_for_equal_pods_of_many_namespaces(tmp_path):
 
     def counts(conditions):
         decisions = replace(NO_DECISIONS, conditions=conditions)
+        world.scheduler.cluster.of_empty_nodes.clear()
         return calls_to(lambda: for_people(world.scheduler.cluster, decisions), _pods_on)
 
     assert len(huge) == 5
     assert counts(huge) == counts(huge[:1]) != [0]
+    assert calls_to(lambda: wait_text(world.scheduler.cluster, huge[-1]), _pods_on) == [0]
 
 
 def test_a_simulation_counts_a_gang_once_and_not_for_each_member(tmp_path):
-    arguments = in_a_file(beside_a_reservation(20, 4), tmp_path)[:2]
+    def counts(pods):
+        arguments = in_a_file(beside_a_reservation(pods, 4), tmp_path)
+        return calls_to(lambda: dra("simulate", *arguments), too_large)
 
-    assert calls_to(lambda: dra("simulate", *arguments, "--now", NOW), too_large) == [1]
+    assert counts(20) == counts(3) != [0]
 
 
 def test_a_lasting_reason_comes_first_and_unwanted_nodes_last(tmp_path):
@@ -285,9 +280,7 @@ def test_a_list_of_jobs_keeps_why_devices_are_left_out(flaw, cause, tmp_path):
     del stuck.slices[2:]
     flaw(stuck)
 
-    _, text = cause_of("Unschedulable", condition_of(stuck, tmp_path), lambda: False, lambda _: "1 H100")
-
-    assert cause in text
+    assert cause in line_of(wait_of(stuck, tmp_path).reason)
 
 
 @pytest.mark.parametrize(("flaw", "cause"), DEVICE_CAUSES[:3])
@@ -397,16 +390,30 @@ def with_long_taints(stuck):
     ],
 )
 @pytest.mark.parametrize("nodes", [2, 5])
-def test_a_list_of_jobs_knows_a_message_that_is_cut_to_its_cause(flaw, title, cause, nodes, tmp_path):
+def test_a_list_of_jobs_keeps_a_cause_that_is_too_long_for_the_message(flaw, title, cause, nodes, tmp_path):
     stuck = sound_job(nodes, 2, 1, is_gang=True)
     del stuck.slices[2:]
     flaw(stuck)
-    condition = condition_of(stuck, tmp_path)
 
-    found, text = cause_of("Unschedulable", condition, lambda: flaw is with_long_taints, lambda _: "1 H100")
+    reason = wait_of(stuck, tmp_path).reason
 
-    assert found.title == title, condition
-    assert cause in text
+    assert pending_cause(reason).title == title, reason
+    assert cause in line_of(reason)
+
+
+@pytest.mark.parametrize("flaw", [with_a_long_failure, with_long_taints])
+def test_a_cause_that_is_cut_keeps_its_gist_on_any_number_of_nodes(flaw, tmp_path):
+    def stored(with_devices):
+        stuck = sound_job(5, 2, 1, is_gang=True)
+        stuck.job["metadata"]["name"] += "-long" * 10
+        del stuck.slices[with_devices:]
+        flaw(stuck)
+        return wait_of(stuck, tmp_path).to_store()
+
+    (first, one), (second, other) = stored(3), stored(4)
+
+    assert first != second
+    assert one.gist == other.gist, (first, second)
 
 
 @pytest.mark.parametrize("flaw", [with_a_failing_selector, with_a_long_failure])
@@ -427,8 +434,8 @@ def test_a_maintenance_is_named_beside_full_nodes_and_any_number_of_others(taint
     nodes |= {"idle": maintenance(2, 3) | {"gpus": 2}, "full": {"gpus": 2}}
     pods = {"old": {"runs": "full", "gpus": 2}, "new": {"gpus": 2}}
 
-    condition = says(VictimWorld(objects_of({"nodes": nodes, "pods": pods})))["new"]
-    _, text = cause_of("Unschedulable", condition, lambda: True)
+    told = told_in(VictimWorld(objects_of({"nodes": nodes, "pods": pods})))["new"]
 
-    assert text.startswith("on 1 node: not known to end before the maintenance at ")
-    assert text.endswith("; elsewhere: needs 2 devices on one node; none is free")
+    assert "on 1: not known to end before the maintenance at " in told.message
+    assert line_of(told.reason).startswith("needs 2 devices of class a on one node; none is free")
+    assert "; on 1 other node: not known to end before the maintenance at " in told.reason.detail

@@ -210,7 +210,7 @@ def test_the_search_leaves_no_watchers_behind():
 
 
 def test_every_cause_has_a_case_and_a_row_in_the_manual():
-    page = (Path(__file__).parents[4] / "docs/reference/messages.md").read_text()
+    page = (Path(__file__).parents[2] / "docs/reference/messages.md").read_text()
     by_tests = {"EarlierJob", "HeldRoom", "EvictionBackoff", "EvictionRefused", "Unknown"}
 
     assert {case["cause"] for case in CASES} | by_tests == set(QuotaWaitCause)
