@@ -231,6 +231,12 @@ spec:
                           For such a job, the time up to which it is not expected to start, if that is known.
                         type: string
                         format: date-time
+                      tooLarge:
+                        description: Only written up to release 0.31. The condition of its pods says it.
+                        type: string
+                      excess:
+                        description: Only written up to release 0.31. The condition of its pods says it.
+                        type: string
                       aboveQuota:
-                        description: The quota that has no room for it. The same jobs are checked.
+                        description: The quota that has no room for it. Only the first 100 jobs are checked.
                         type: string

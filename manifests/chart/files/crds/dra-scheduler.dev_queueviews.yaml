@@ -232,11 +232,11 @@ spec:
                         type: string
                         format: date-time
                       tooLarge:
-                        description: Why it would not fit even on empty nodes. Only the first 100 jobs are checked.
+                        description: Only written up to release 0.31. The condition of its pods says it.
                         type: string
                       excess:
-                        description: The quota or limit that it exceeds by itself. The same jobs are checked.
+                        description: Only written up to release 0.31. The condition of its pods says it.
                         type: string
                       aboveQuota:
-                        description: The quota that has no room for it. The same jobs are checked.
+                        description: The quota that has no room for it. Only the first 100 jobs are checked.
                         type: string
