@@ -12,6 +12,7 @@ from dra_cases.invariants import SPARE_NODE, assert_consistent, quiet_cycles
 from dra_cases.recount import assert_charges
 from dra_loop.loop import Loop
 from dra_reports.status.wait_messages import for_people
+from dra_reports.status.wait_text import WaitText
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -38,6 +39,8 @@ class VictimWorld(Loop):
         self.says: dict[str, str] = {}
         self.shown: dict[str, str] = {}
         """The same messages as users get them."""
+        self.waits: dict[str, WaitText] = {}
+        """Those with their values."""
         self.stranded: list[str] = []
         self.notices: list[str] = []
         gpu = replace(settings.gpu, device_classes=gpu_resource().device_classes)
@@ -70,8 +73,10 @@ class VictimWorld(Loop):
             self.victims += [one.name for one in decisions.victims]
             self.releases += [each for one in decisions.releases for each in one.claims]
             self.says |= {one.pod.metadata.name: one.message for one in decisions.conditions}
-            shown = for_people(self.scheduler.cluster, decisions).conditions if self.shows else ()
-            self.shown |= {one.pod.metadata.name: one.message for one in shown}
+            if self.shows:
+                told = for_people(self.scheduler.cluster, decisions)
+                self.shown |= {one.pod.metadata.name: one.message for one in told.conditions}
+                self.waits |= {one.pod.metadata.name: told.waits[one.pod.metadata.uid] for one in told.conditions}
             self.stranded += [pod.metadata.name for gang in decisions.stale for pod in gang.pods]
             self.notices += [f"{one.reason}: {one.message}" for one in decisions.notices]
             self.put(*decisions.eviction_records)

@@ -9,7 +9,6 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.allocate import allocate_job
-from dra_scheduling.cycle.attempts.lost_room import written_loss
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.warm_cluster import WarmCluster
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate, ResourceClaimTemplateSpec
@@ -299,6 +298,7 @@ def test_a_job_that_keeps_losing_says_so(has_attempts):
     pods |= {f"theirs{n}": asks("plugin") | THEIRS for n in range(2)}
     pods |= dict.fromkeys("pqr", asks("plugin")) | {"huge": asks("plugin", 3)}
     world = world_of({"a": node("plugin", 2)}, pods)
+    world.shows = True
     world.run()
     for n in range(2):
         assert not any("losing" in one for one in world.says.values())
@@ -306,7 +306,7 @@ def test_a_job_that_keeps_losing_says_so(has_attempts):
         passes(world, int(has_attempts))
         bind(world, f"theirs{n}", "a")
         passes(world, 12)
-    assert {name for name, one in world.says.items() if "default-scheduler" in written_loss(one)} == set("pqr")
+    assert {name for name, one in world.waits.items() if "default-scheduler" in one.reason.lost_room} == set("pqr")
 
 
 def preempting():
