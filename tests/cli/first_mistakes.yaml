@@ -62,14 +62,20 @@ the surplus has one row, which does not blame the gang:
   run: simulate
   job: *elastic
   says: default/j-4 \(\+1\) .* has its minimum, but the surplus does not fit
+a gang that no empty rack would take:
+  run: explain pod j-0 -f
+  job: *large
+  says: 'in one rack, even an empty one: there is room for at most 2 of 3 pods'
 the nearest rack is named:
   run: explain pod j-0 -f
+  nodes: {a: {gpus: 3}}
+  pods: {busy: {runs: a, gpus: 1, queue: team}}
   job: *large
   says: '3 pods in one rack; the best one, r1, has room for 2'
 full racks are not said to lack their label:
   run: simulate
-  nodes: {outside: {gpus: 4}}
-  pods: {busy: {runs: {a: 1, b: 1}, gpus: 2, queue: team}}
+  nodes: {a: {gpus: 3}, b: {gpus: 3}, outside: {gpus: 4}}
+  pods: {busy: {runs: {a: 1, b: 1}, gpus: 3, queue: team}}
   job: *large
   says: 'does not fit: no node in any rack can take its pods'
 a job without a PodGroup goes by its owner:

@@ -4,8 +4,9 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from dra_reports.explain.node_rows import NodeGroup, NodeView, ResourceServer
+from dra_reports.explain.node_rows import NodeGroup, NodeView, ResourceServer, wanted_groups
 from dra_reports.explain.request_counts import RequestCount
+from dra_reports.waits.causes import cause_named
 from dra_reports.waits.phrases import level_noun
 from dra_reports.waits.verdicts import unserved_in
 from dra_scheduling.basics.pod_requests import pod_requests
@@ -32,6 +33,13 @@ def as_refused(cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup]) -> Unsch
 
     reasons = fold((), ((telling(one), len(one.names)) for one in groups if one.view.refusals))
     return Unschedulable(pod=pod, message="", reasons=reasons, wake=ClusterEvent.NOTHING)
+
+
+def nearest_node(groups: Sequence[NodeGroup], cause: str) -> str:
+    """Return the node that lacks least among those that refuse the pod for this cause, else nothing."""
+    views = (one.view for one in wanted_groups(groups))
+    refusing = [one for one in views if any(cause_named(each.reason) == cause for each in one.refusals)]
+    return min(refusing, key=lambda one: one.distance).node if refusing else ""
 
 
 def unserved_resources(cluster: Cluster, groups: Sequence[NodeGroup]) -> list[UnservedResource]:

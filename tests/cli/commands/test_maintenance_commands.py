@@ -12,8 +12,6 @@ from dra_cases.gpu_clusters import objects
 from dra_cases.stuck_jobs import sound_job
 from dra_cli.commands.doctor.run import CHECKS
 from dra_cli.sources.examined_cluster import ExaminedCluster
-from dra_reports.listings.wait_causes import cause_of
-from dra_scheduling.basics.refusals import FoldedReason, one_line
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.metadata.run_limit import RUN_LIMIT
 from dra_scheduling.state.maintenance_window import MAINTENANCE_AT, MAINTENANCE_UNTIL
@@ -60,15 +58,6 @@ def test_a_job_goes_by_the_name_of_its_workload():
     (window,) = json.loads(dra("maintenance", "-f", "-", text=as_list(world.objects)).out)
 
     assert [one["job"] for one in window["jobs"]] == ["Job default/job"]
-
-
-@pytest.mark.parametrize(("hours", "reason"), [(0, "MaintenanceAhead"), (2, "NodeInMaintenance")])
-def test_a_stored_condition_gives_back_the_maintenance(hours, reason):
-    (refusal,) = json.loads(said("explain", "pod", "new", "-o", "json", hours=hours))["nodes"][0]["reasons"]
-
-    cause, text = cause_of("Unschedulable", one_line((FoldedReason(**refusal),), 1), lambda: True)
-
-    assert (cause.reason, text) == (reason, f"on 1 node: {refusal['message']}")
 
 
 async def test_the_doctor_names_a_bad_time_once_for_all_its_nodes():

@@ -7,13 +7,11 @@ import pytest
 from dra_builders.gpu_worlds import NOW
 from dra_builders.timed_worlds import HOUR, timed
 from dra_cases.gpu_clusters import objects_of
+from dra_cases.refused_sites import both_sites, with_waits
 from dra_cases.web_sites import site_of_objects
-from dra_operator.roles.scheduler.writers.queue_views import QueueViewSampler
 from dra_reports.listings.job_list.eviction_risks import eviction_risk
 from dra_reports.listings.queue_states import viewed_queues
 from dra_reports.snapshots.written_state import published_queue, several_default_queues
-from dra_reports.status.queue_positions import find_positions
-from dra_reports.status.queue_views import namespace_lines
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.queue_views import QueueView, QueueViewStatus, ViewedJob, ViewedQueue
@@ -31,16 +29,7 @@ def sites(quotas, pods, *words, **more):
     """The administrator's, and that of a user of the namespace."""
     objects = objects_of(timed({"nodes": {"n": {"gpus": 4}}, "pods": pods, "quotas": quotas} | more))
     words = ("--now", time_of(NOW), "--gpu", "a,gpu.nvidia.com", *words)
-    whole = site_of_objects(objects, *words)
-    cluster, views = whole.snapshot.cluster, {}
-    lines = namespace_lines(cluster, find_positions(cluster, NOW, -1))
-    QueueViewSampler(cluster, views.update, "").run(cluster.charges.in_use(), lines, NOW)
-    seen = [one for one in objects if KIND_OF[type(one)].is_namespaced]
-    seen.append(QueueView(ObjectMeta(name="default", namespace="default"), views["default"]))
-    own = site_of_objects(seen, *words)
-    own.snapshot.is_partial = True
-    own.snapshot.unseen = frozenset(kind for kind, api in KIND_OF.items() if not api.is_namespaced)
-    return whole, own
+    return both_sites(with_waits(objects, *words), *words)
 
 
 def below(quota):
@@ -108,7 +97,7 @@ def test_the_line_has_rounded_starts_and_gpus_that_only_a_hidden_class_names():
 def test_beside_a_nodepool_a_job_is_too_large_for_the_nodes_unless_one_is_launched_for_it(nodeclaims, is_too_large):
     _, own = sites({"a": 4}, {"vast": {"gpus": 16, "queue": "a"}}, pools={"default": {}}, nodeclaims=nodeclaims)
 
-    assert ("no node has what it needs, even an empty one" in own.get("/pods/default/vast").html) == is_too_large
+    assert ("on one node; no node has more than 4" in own.get("/pods/default/vast").html) == is_too_large
 
 
 def sharded(pods, *words, more=(), order=1, label=SHARD_LABEL):

@@ -8,17 +8,12 @@ import pytest
 from dra_builders.gpu_worlds import GPU_NAME, NOW, gpu_manifests
 from dra_builders.timed_worlds import timed
 from dra_cases.command import as_list, dra
+from dra_cases.refused_sites import both_sites, with_waits
 from dra_cases.web_sites import site_of_objects
-from dra_operator.roles.scheduler.writers.queue_views import QueueViewSampler
 from dra_reports.listings.queue_states import viewed_queues
 from dra_reports.listings.queue_tables import viewed_table
 from dra_reports.status.borrowed_gpus import gpus_in_use
-from dra_reports.status.queue_positions import find_positions
-from dra_reports.status.queue_views import namespace_lines
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.queue_views import QueueView
-from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.wire import read
 
 BINDS = "above it; it needs 2 h100, and queue a already holds 4 with a quota of 4, so it must borrow"
@@ -45,16 +40,8 @@ def manifests(hours=None, **resources):
 
 
 def sites(found):
-    objects, words = [read(one) for one in found], ("--now", time_of(NOW))
-    whole = site_of_objects(objects, *words)
-    cluster, views = whole.snapshot.cluster, {}
-    lines = namespace_lines(cluster, find_positions(cluster, NOW, -1))
-    QueueViewSampler(cluster, views.update, "").run(cluster.charges.in_use(), lines, NOW)
-    view = QueueView(ObjectMeta(name="default", namespace="default"), views["default"])
-    own = site_of_objects([*(one for one in objects if KIND_OF[type(one)].is_namespaced), view], *words)
-    own.snapshot.is_partial = True
-    own.snapshot.unseen = frozenset(kind for kind, api in KIND_OF.items() if not api.is_namespaced)
-    return whole, own
+    words = "--now", time_of(NOW)
+    return both_sites(with_waits([read(one) for one in found], *words), *words)
 
 
 def text_of(site, path):
@@ -63,12 +50,7 @@ def text_of(site, path):
 
 @pytest.mark.parametrize("hours", [3, None], ids=["with an expected start", "without one"])
 def test_both_are_told_in_the_same_words_which_quota_binds(hours):
-    found = manifests(hours)
-    refusal = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}
-    job = next(one for one in found if one["metadata"]["name"] == "job")
-    job["status"] = {"conditions": [refusal | {"message": f"0/2 nodes are available: 1 Insufficient {GPU_NAME}."}]}
-
-    assert [BINDS in text_of(site, "/jobs/default/job/Pod") for site in sites(found)] == [True, True]
+    assert [BINDS in text_of(site, "/jobs/default/job/Pod") for site in sites(manifests(hours))] == [True, True]
 
 
 def test_the_user_has_a_row_for_each_model():

@@ -13,7 +13,6 @@ from dra_cli.__main__ import main
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
 from dra_reports.listings import queue_positions as line_columns
 from dra_reports.listings.job_summaries import job_summaries
-from dra_reports.listings.wait_causes import cause_of
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.conditions import Condition
@@ -267,55 +266,6 @@ def test_the_filter_by_model_keeps_its_holders_and_the_jobs_that_select_it(examp
 
     assert {"llm-eval", "lr-sweep", "translate"} <= found
     assert not {"llm-pretrain", "llm-long-context", "legacy-asr"} & found
-
-
-NO_MATCH = 'on 9: claim "c" request "r" (class g, selector f(a) && (g(b); "x")): no device matches'
-TOO_FEW = 'on 3: claim "c" request "r" (class g): needs 4 matching free devices (at most 1 free; 1 left out)'
-UNSERVED = "on 2: Insufficient a.com/gpus: no node resource and no DeviceClass serves it"
-NO_CPU = "on 1: Insufficient cpu, needs 4 (2 free at most)"
-
-
-@pytest.mark.parametrize(
-    ("reason", "clauses", "has_devices", "cause", "excerpt"),
-    [
-        (
-            "Unschedulable",
-            [NO_MATCH, TOO_FEW, NO_CPU],
-            True,
-            "NotEnoughDevices",
-            "4 devices on one node; at most 1 is free",
-        ),
-        ("NoMatchingDevice", [NO_MATCH, NO_CPU, "reclaim: no"], True, "InsufficientResource", "at most 2 are free"),
-        ("Unschedulable", [NO_MATCH, NO_CPU], False, "NoMatchingDevice", "no device matches"),
-        (
-            "NoMatchingDevice",
-            [NO_MATCH, "on 1: untolerated taint"],
-            True,
-            "Unschedulable",
-            "on 1 node: untolerated taint",
-        ),
-        ("Unschedulable", [UNSERVED, "on 1: untolerated taint"], True, "Unschedulable", "on 1 node: untolerated taint"),
-        ("Unschedulable", [UNSERVED, "on 1: untolerated taint"], False, "ResourceNotServed", "DeviceClass serves it"),
-        ("Unschedulable", [UNSERVED, NO_CPU], True, "InsufficientResource", "at most 2 are free"),
-        (
-            "Unschedulable",
-            ["on 2: reserved for Pod a/b", NO_CPU],
-            True,
-            "NodeReserved",
-            "2 nodes: reserved for Pod a/b",
-        ),
-        ("GangDoesNotFit", [NO_MATCH, TOO_FEW], True, "NotEnoughDevices", "at most 1 is free"),
-        ("Unschedulable", [NO_MATCH.replace('"x")', "..."), NO_CPU], False, "NoMatchingDevice", "no device matches"),
-        ("OverLimit", [NO_CPU], True, "OverLimit", "(2 free at most)"),
-        ("HostPortTaken", ["on 1: port"], True, "HostPortTaken", "on 1: port"),
-    ],
-)
-def test_the_cause_is_the_shortage_on_nodes_that_could_serve(reason, clauses, has_devices, cause, excerpt):
-    found, text = cause_of(reason, "0/13 nodes fit: " + "; ".join(clauses), lambda: has_devices)
-
-    assert found.reason == cause
-    assert text.endswith(excerpt)
-    assert " " in found.title
 
 
 @pytest.mark.parametrize("seed", range(2))

@@ -7,6 +7,7 @@ from random import Random
 
 from msgspec.structs import replace
 
+from dra_cases.written_pods import with_wait
 from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import load_text
 from dra_cli.manifests.names_and_uids import with_uid
@@ -21,7 +22,6 @@ from dra_scheduling.cycle.evictions.past_evictions import PodEvicted, history_ke
 from dra_scheduling.cycle.nodes.autoscaler_demand import queue_reason
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.job_names import Pseudonym
-from dra_scheduling.model import pods
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.device_usage import DailyUsage, DailyUsageStatus, DeviceUsage, DeviceUsageStatus
@@ -150,17 +150,14 @@ class Morning:
     def _report(self) -> None:
         """Write the conditions, Events and histories, which a simulation keeps to itself."""
         api, cluster = self._api, self._cluster
-        waiting = {
-            key: replace(one, message=wait_text(cluster, one).message)
-            for key, one in self._played.outcomes.items()
-            if not isinstance(one, Assignment)
-        }
+        outcomes = {key: one for key, one in self._played.outcomes.items() if not isinstance(one, Assignment)}
+        texts = {key: wait_text(cluster, one) for key, one in outcomes.items()}
+        waiting = {key: replace(one, message=texts[key].message) for key, one in outcomes.items()}
         for pod in (one for one in api.of(Pod) if not one.spec.node_name):
             outcome = waiting[pod.key]
             reason = UNSCHEDULABLE if isinstance(outcome, Nominated) else queue_reason(outcome) or UNSCHEDULABLE
             reason = outcome.reasons[0].reason if isinstance(outcome, Waiting) else reason
-            condition = pods.PodCondition("PodScheduled", "False", reason, outcome.message)
-            api.put(replace(pod, status=replace(pod.status, conditions=(condition,))))
+            api.put(with_wait(pod, texts[pod.key], reason=reason))
         for group in api.of(PodGroup):
             job = next(cluster.jobs.get(key) for key in cluster.jobs.groups if cluster.jobs.groups[key] == group)
             assert job is not None

@@ -20,7 +20,7 @@ from dra_reports.explain.explain_pod import Explanation, as_the_loop_has_it, cla
 from dra_reports.explain.hold_rows import why_it_is_held
 from dra_reports.explain.job_rows import has_victims, promise_text, victims_after
 from dra_reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial, TrialChange
-from dra_reports.explain.lasting_refusals import as_refused, is_only_busy, level_of, unserved_everywhere
+from dra_reports.explain.lasting_refusals import as_refused, is_only_busy, level_of, nearest_node, unserved_everywhere
 from dra_reports.explain.node_rows import NodeGroup, node_groups
 from dra_reports.explain.node_source import Who, no_new_node
 from dra_reports.explain.other_schedulers import contesting_scheduler
@@ -186,17 +186,20 @@ def _groups(kept: ExplainCache, found: Explanation) -> Sequence[NodeGroup]:
 def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], eviction: EvictionSettings) -> WaitSummary:
     cluster, effort, placement = trial.cluster, trial.effort, trial.placement()
     stored = written_wait(found.pod)
-    if stored and stored.cause in PLACED and not placement.assignments:
-        # Only the scheduler's plan knows whom the room is for.
-        start = ONCE_READY if stored.cause == NOMINATED else ONCE_FREE
-        return WaitSummary(subject="", cause=sentence_of(stored, ONE_POD), reason=stored.cause, start=start)
     if placement.assignments:
         return replace(_with_room(trial, found, placement), reason=stored.cause if stored else PENDING)
     will_evict = bool(found.job and found.job.victims) and eviction.mode is EvictionMode.ON
     why = _present_reason(trial, found, groups, placement) or stored or plain_reason(PENDING, UNDECIDED)
+    if stored and stored.cause in PLACED and why.outlook is not WaitOutlook.NEEDS_CHANGE:
+        # Only the scheduler's plan knows whom the room is for.
+        start = ONCE_READY if stored.cause == NOMINATED else ONCE_FREE
+        return WaitSummary(subject="", cause=sentence_of(stored, ONE_POD), reason=stored.cause, start=start)
     if cooling := awaited_cooldowns(trial, has_victims=will_evict):
         return replace(_in_cooldown(trial, cooling), reason=why.cause)
     is_hopeless = bool(groups) and not any(is_only_busy(cluster, found.pod, one) for one in groups)
+    if is_hopeless and why.cause in OF_LIMITS and not cluster.inventory.pools:
+        # A higher limit would be half a remedy.
+        why = replace(why, outlook=WaitOutlook.MAY_START, remedy="")
     cause = _with_findings(trial, found, groups, why, is_hopeless=is_hopeless)
     step = "" if is_hopeless or not found.remedies else f"nodes are considered once {found.remedies[0]}"
     if why.outlook is WaitOutlook.NEEDS_CHANGE or why.cause == NOT_SERVED:
@@ -250,6 +253,8 @@ def _with_findings(
         and (near := near_queue(cluster, mistake.queue))
     ):
         return f"{cause}, but {near} does"
+    if 0 < why.nodes < len(cluster.nodes) and (node := nearest_node(groups, why.cause)):
+        cause = f"{cause}. The nearest node is {node}"
     is_open = is_hopeless and why.outlook is not WaitOutlook.NEEDS_OTHER_NODES
     if is_open and (lasting := verdict_on(cluster, as_refused(cluster, pod, groups)).reason).cause != why.cause:
         both = sentence_of(lasting, who), cause

@@ -7,12 +7,14 @@ import pytest
 from dra_apiserver.http_front import HttpFront
 from dra_builders.worlds import BORN, manifests, standard_classes
 from dra_cases.command import as_list, dra
+from dra_cases.written_pods import wait_status
+from dra_scheduling.model.metadata.wait_reason import WaitReason
 
 SET_UP = [{"type": kind, "status": "True"} for kind in ("Launched", "Registered", "Initialized")]
 LABELS = {"pool": "default", "karpenter.sh/initialized": "true"}
 BOUND = {"type": "PodScheduled", "status": "True", "lastTransitionTime": BORN}
 DEAD = "node n has condition Ready=Unknown (NodeStatusUnknown)"
-CLOSED = "0/1 nodes fit: on 1: its binds keep failing (the Binding is refused), next try at 2030-01-01T00:05:00Z"
+CLOSED = "its binds keep failing (the Binding is refused), next try at 2030-01-01T00:05:00Z"
 
 
 def cluster(pod, status=None, *, ready="True", conditions=(), **more):
@@ -85,8 +87,8 @@ def test_a_job_on_a_node_that_is_down_is_degraded(phase, ready, is_degraded):
 
 
 def test_the_doctor_and_the_list_of_jobs_name_binds_that_keep_failing(tmp_path):
-    refused = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": CLOSED}
-    objects = cluster({}, {"phase": "Pending", "conditions": [refused]})
+    refused = WaitReason(cause="BindsKeepFailing", detail=CLOSED, nodes=1, has_failing_binds=True)
+    objects = cluster({}, {"phase": "Pending"} | wait_status(refused))
 
     assert waits_of_doctor(objects, tmp_path) == ["the binds of pod default/p keep failing"]
     assert "Its binds keep failing" in said("jobs", objects)

@@ -4,9 +4,17 @@ import pytest
 
 from dra_builders.worlds import manifests
 from dra_cases.command import as_list, dra
+from dra_cases.written_pods import wait_status
+from dra_reports.waits.causes import plain_reason
+from dra_scheduling.model.metadata.wait_reason import WaitReason
 
 REFUSED = "could not create pods/binding default/p (403 Forbidden): not on this node"
-CLOSED = "0/1 nodes: its binds keep failing (the Binding is refused), next try at 2030-01-01T00:05:00Z"
+CLOSED = "its binds keep failing (the Binding is refused), next try at 2030-01-01T00:05:00Z"
+KEPT_OUT = wait_status(WaitReason(cause="BindsKeepFailing", detail=CLOSED, nodes=1, has_failing_binds=True))
+
+
+def failed(text):
+    return wait_status(plain_reason("BindFailed", f"Could not bind to n: {text}"), reason="BindFailed")
 
 
 def explained(name, reasons, written=None, *, is_gang=False, uid=None):
@@ -16,8 +24,7 @@ def explained(name, reasons, written=None, *, is_gang=False, uid=None):
     for item in [item for item in items if item["kind"] == "Pod"]:
         metadata = item["metadata"]
         if written:
-            condition = {"type": "PodScheduled", "status": "False", "reason": written[0], "message": written[1]}
-            item["status"] = item.get("status", {}) | {"conditions": [condition]}
+            item["status"] = item.get("status", {}) | written
         if reason := reasons.get(metadata["name"]):
             owner = {"apiVersion": "v1", "kind": "Pod", "name": metadata["name"], "uid": uid or metadata["uid"]}
             request = {
@@ -42,10 +49,10 @@ def explained(name, reasons, written=None, *, is_gang=False, uid=None):
     ("reasons", "written", "said"),
     [
         ({"p": REFUSED}, None, f"but its last bind failed: {REFUSED}"),
-        ({"p": REFUSED}, ("BindFailed", f"Could not bind to n: {REFUSED}"), f"but its last bind failed: {REFUSED}"),
-        ({"p": REFUSED}, ("Unschedulable", CLOSED), f"but its binds keep failing, the last with: {REFUSED}"),
-        ({}, ("BindFailed", "Could not bind to n: no"), "but its last bind failed: Could not bind to n: no"),
-        ({}, ("Unschedulable", CLOSED), f"but the scheduler last wrote: {CLOSED}"),
+        ({"p": REFUSED}, failed(REFUSED), f"but its last bind failed: {REFUSED}"),
+        ({"p": REFUSED}, KEPT_OUT, f"but its binds keep failing, the last with: {REFUSED}"),
+        ({}, failed("no"), "but its last bind failed: Could not bind to n: no"),
+        ({}, KEPT_OUT, f"but the scheduler last wrote: on 1 node: {CLOSED}"),
     ],
 )
 def test_failed_binds_are_the_cause(reasons, written, said):

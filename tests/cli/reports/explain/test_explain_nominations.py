@@ -6,15 +6,17 @@ import pytest
 
 from dra_builders.gpu_worlds import gpu_classes, gpu_manifests
 from dra_cases.command import as_list, dra
+from dra_cases.written_pods import wait_status
+from dra_scheduling.model.metadata.wait_reason import WaitReason
 
 WAITS = "waits for the pods that are being deleted on node a"
 
 
 def cause_of(gpus, queue="q"):
-    condition = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": WAITS}
+    status = wait_status(WaitReason(cause="WaitingForVictims", detail=WAITS))
     pods = {
         "old": {"gpus": 1, "runs": "a", "deleting": True, "queue": "q"},
-        "new": {"gpus": 1, "status": {"conditions": [condition]}, "queue": queue},
+        "new": {"gpus": 1, "status": status, "queue": queue},
     }
     world = {"nodes": {"a": {"gpus": gpus}}, "quotas": {"q": 2}, "pods": pods}
     text = as_list([*gpu_classes(), *gpu_manifests(world)])
@@ -23,7 +25,7 @@ def cause_of(gpus, queue="q"):
 
 @pytest.mark.parametrize(("gpus", "is_repeated"), [(1, True), (2, False)], ids=["no room", "room by now"])
 def test_the_node_that_a_pod_waits_for_is_its_cause(gpus, is_repeated):
-    assert (cause_of(gpus) == f"it {WAITS}") == is_repeated
+    assert (cause_of(gpus) == WAITS) == is_repeated
 
 
 def test_an_old_nomination_does_not_hide_a_missing_queue():

@@ -4,16 +4,18 @@ import pytest
 
 from dra_builders.gpu_worlds import GPU_NAME, gpu_classes, gpu_manifests
 from dra_cases.command import as_list, dra
+from dra_cases.written_pods import wait_status
+from dra_scheduling.model.metadata.wait_reason import WaitReason
 
 THEIRS = {"spec": {"schedulerName": "default-scheduler"}}
 LOSING = "it keeps losing room to default-scheduler (see `dra doctor`)"
 
 
-def said(node, pods, message="no room", **more):
+def said(node, pods, lost_room="", **more):
     objects = [*gpu_classes(), *gpu_manifests({"nodes": {"n": node}, "pods": pods, **more})]
     ours = next(one for one in objects if (one["kind"], one["metadata"]["name"]) == ("Pod", "ours"))
-    condition = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message}
-    ours.setdefault("status", {})["conditions"] = [condition]
+    why = WaitReason(cause="NotEnoughDevices", detail="no room", lost_room=lost_room)
+    ours.setdefault("status", {}).update(wait_status(why))
     return " ".join(dra("explain", "pod", "ours", "-f", "-", "-o", "table", text=as_list(objects)).out.split())
 
 
@@ -36,4 +38,4 @@ def test_the_members_of_a_gang_count_together(gpus):
 def test_a_pod_that_keeps_losing_is_told_so():
     pods = {"ours": {"gpus": 1}, "theirs": {"gpus": 1, "runs": "n"} | THEIRS}
 
-    assert f"Warning: {LOSING}" in said({"gpus": 1}, pods, f"0/1 nodes fit; {LOSING}")
+    assert f"Warning: {LOSING}" in said({"gpus": 1}, pods, LOSING)

@@ -110,7 +110,7 @@ def test_the_nearest_node_is_one_that_the_pod_wants():
 
     _, why, *rest = said(world, output="wide")
 
-    assert "the best candidate is n2: " in why
+    assert why.endswith(". The nearest node is n2")
     assert "taint" in why
     assert "Note: to change its pods, recreate Job job" in rest
     assert json.loads("".join(said(world, output="json")))["nearestMiss"]["node"] == "n2"
@@ -121,7 +121,7 @@ def test_a_wanted_node_without_devices_does_not_speak_for_all_nodes():
     world.spec["nodeSelector"] = {"kubernetes.io/hostname": "n2"}
     del world.slices[2]
 
-    assert said(world)[1].endswith("on one node; n2, the best node where it may run, has none")
+    assert said(world)[1].endswith("; no node that it selects has such a device")
 
 
 def test_a_misspelt_queue_gets_the_near_name_first():
@@ -245,7 +245,9 @@ def test_no_values_are_listed_for_a_selector_that_some_device_meets():
 def test_the_lasting_reason_comes_before_the_queues_limit_and_no_half_remedy_is_given():
     _, why, start, advice = said(gang("limit", "selector"))
 
-    assert why.startswith("Why: each pod needs 4 V100; no node has such a device. Besides, queue team ")
+    assert why.startswith(
+        "Why: each pod needs 4 V100; no node has such a device. Besides, it needs 8 gpu, but queue team "
+    )
     assert start == "Start: not on the nodes as they are"
     assert advice == "Would help: no single change that was tried lets it start"
 
