@@ -150,5 +150,5 @@ def test_every_label_and_annotation_of_our_own_is_listed() -> None:
     assert keys - code_spans("docs/reference/labels.md") == set()
 
 
-def test_the_readme_links_to_every_page() -> None:
-    assert set(MANUAL) - {to for to, _ in LINK.findall(prose("README.md"))} == set()
+def test_the_first_page_links_to_every_other() -> None:
+    assert set(MANUAL) - {f"docs/{to}" for to, _ in LINK.findall(prose("docs/index.md"))} == {"docs/index.md"}
