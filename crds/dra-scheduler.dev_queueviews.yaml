@@ -232,10 +232,10 @@ spec:
                         type: string
                         format: date-time
                       tooLarge:
-                        description: Only written up to release 0.31. The condition of its pods says it.
+                        description: Only earlier releases write it. The condition of its pods says it.
                         type: string
                       excess:
-                        description: Only written up to release 0.31. The condition of its pods says it.
+                        description: Only earlier releases write it. The condition of its pods says it.
                         type: string
                       aboveQuota:
                         description: The quota that has no room for it. Only the first 100 jobs are checked.

@@ -1007,7 +1007,7 @@ spec:
                         type: string
                     spareFor:
                       description: >-
-                        Only releases before 0.36.0 write it. The binder deletes such a request, and evicts nobody.
+                        Only earlier releases write it. The binder deletes such a request, and evicts nobody.
                       type: string
                     firm:
                       description: >-

@@ -32,8 +32,17 @@ FOREIGN = {
     "ResourceExhausted",
     "WorkloadWithJob",
 }
-# Names that are gone, which the notes on upgrading must still give.
-FORMER = {"PatientRequests", "RecentlyFree", "SchedulerCore", "shortcut", "dra_devices_held", "dra_devices_taken"}
+# A number such as 0.25 is an amount, unless the word before it makes it a version.
+VERSION = re.compile(
+    r"(?<![\w.])v?0\.\d+\.\d+\b"
+    r"|\b(?:releases?|versions?|dra-scheduler|before|after|since|until|from|in|than) v?0\.\d\d+\b(?!\.\d)",
+    re.IGNORECASE,
+)
+# Each way in which a page names another program's version that could be one of ours.
+OTHERS_VERSION = re.compile(
+    r"(?:Kueue|KAI|KAI writes them since|one PodGroup, since|tested with its version) 0\.[\d.]+|In 0\.\d+ it checks"
+)
+NAME_RELEASES = {"docs/operate/upgrading.md", "docs/reference/benchmarks.md"}
 SUBRESOURCES = ("/status", "/finalizers")
 
 
@@ -103,7 +112,7 @@ def test_every_setting_metric_and_class_name_occurs_in_the_code(page: str) -> No
     metrics = set(re.findall(r"\bdra_scheduler_[a-z_]*[a-z]\b", text_of(page)))
     listed = set(re.findall(r"dra_scheduler_\w+", text_of("docs/reference/metrics.md")))
 
-    assert {*variables, *names, *members} - words() - path_endings() - FOREIGN - FORMER == set()
+    assert {*variables, *names, *members} - words() - path_endings() - FOREIGN == set()
     assert {name for name in metrics if re.sub("_(bucket|count|sum)$", "", name) not in listed} - listed == set()
 
 
@@ -118,6 +127,13 @@ def test_every_make_target_exists() -> None:
 
 def test_no_image_or_wheel_has_a_version_that_a_release_would_outdate() -> None:
     named = {one for page in PAGES for one in re.findall(r"dra(?:-scheduler:|_scheduler-)(\d[\d.]*\d)", text_of(page))}
+
+    assert named == set()
+
+
+def test_the_manual_leaves_old_releases_to_the_changelog() -> None:
+    pages = {*MANUAL, "README.md", "CONTRIBUTING.md", "SECURITY.md"} - NAME_RELEASES
+    named = {(page, one) for page in pages for one in VERSION.findall(OTHERS_VERSION.sub("", prose(page)))}
 
     assert named == set()
 

@@ -45,7 +45,7 @@ MEANINGS: dict[str, str] = {
     EvictionCause.STALE: "Its gang lacked a member for too long.",
     EvictionCause.NEVER_READY: "Its gang never got ready.",
     EvictionCause.NEVER_STARTED: "Its node did not start it, and another had room or could be launched.",
-    EvictionCause.GANG_MOVED: "A release before 0.30.0 moved its gang, to replace a lost member.",
+    EvictionCause.GANG_MOVED: "An earlier release moved its gang, to replace a lost member.",
     EvictionCause.DEVICE_FAULT: "Its device or node failed.",
     EvictionCause.COLLISION: "Another scheduler gave out the same room.",
     EvictionCause.QUEUE_DRAINED: "Its queue had the stopPolicy HoldAndDrain.",

@@ -1,4 +1,4 @@
-"""The Queues and namespaces whose meaning an upgrade to this release changes, as `docs/operate/upgrading.md` tells."""
+"""The Queues and namespaces whose meaning an upgrade to this release changes, as the upgrade steps tell."""
 
 import re
 
@@ -57,7 +57,14 @@ async def check_upgrade(cluster: ExaminedCluster, installation: Installation) ->
             found.append(Diagnosis(Health.WARNING, message, f"unless you want that, {change.way_back}", names))
     origin = "{}.{}".format(*release) if release else "an unknown release"
     message = f"an upgrade from {origin} to {__version__} also changes defaults that no Queue or namespace shows"
-    return [*found, Diagnosis(Health.NOTE, message, "read docs/operate/upgrading.md, down to your release")]
+    return [
+        *found,
+        Diagnosis(
+            Health.NOTE,
+            message,
+            "read docs/operate/upgrading.md, and the upgrade steps in CHANGELOG.md since your release",
+        ),
+    ]
 
 
 def _tagged_release(installation: Installation) -> Release | None:
