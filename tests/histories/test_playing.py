@@ -5,6 +5,7 @@ import subprocess
 import sys
 
 import pytest
+from msgspec.structs import replace
 
 from dra_histories.checker import events as ev
 from dra_histories.day_two_plans import FIRST_DAY_TWO
@@ -12,7 +13,9 @@ from dra_histories.failures import judged, shrunk, story
 from dra_histories.mixed_plans import plan_of
 from dra_histories.plans import TRAIN, Plan, Step, Wish
 from dra_histories.play import play
-from dra_histories.wording import LONGEST, check_text
+from dra_histories.wording import LONGEST, check_text, check_value
+from dra_reports.waits.verdicts import verdict_on
+from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason
 
 pytestmark = pytest.mark.long
 
@@ -94,6 +97,23 @@ def test_a_planted_fault_is_found_and_told_without_what_has_no_part_in_it():
 def test_a_long_or_private_message_fails_a_history(text):
     with pytest.raises(AssertionError):
         check_text(text, LONGEST)
+    with pytest.raises(AssertionError):
+        check_value(WaitReason(cause="TooLarge", detail="none", no_new_node=text))
+
+
+@pytest.mark.parametrize("second", [Wish("second", "Pod"), Wish("second", "Gang", size=2)])
+def test_a_pod_that_starts_although_waiting_was_not_to_help_fails_a_history(second, monkeypatch):
+    def hopeless(*arguments):
+        found = verdict_on(*arguments)
+        return found._replace(reason=replace(found.reason, outlook=WaitOutlook.NEEDS_OTHER_NODES, remedy="give up"))
+
+    steps = Step(0, "submit", "first"), Step(20, "submit", "second"), Step(100, "finish", "first")
+    plan = Plan(NODES, (), (Wish("first", "Gang", size=4), second), steps)
+    play(plan)
+    monkeypatch.setattr("dra_reports.status.wait_messages.verdict_on", hopeless)
+
+    with pytest.raises(AssertionError, match="is bound, though nothing has changed"):
+        play(plan)
 
 
 @pytest.mark.parametrize("stop", [100, 101])

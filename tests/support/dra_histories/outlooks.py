@@ -7,7 +7,7 @@ from dra_scheduling.model.pods import Pod, claim_keys
 
 OF_OTHERS = frozenset({"BindRequest", "HoldSet", "EvictionRecord", "PodDisruptionBudget", "NodeClaim"})
 """The kinds that change as other jobs start and end. Any kind that is not listed may be the change that helps."""
-OF_A_JOB = frozenset({"Pod", "ResourceClaim", "PodGroup"})
+OF_A_JOB = frozenset({"Pod", "ResourceClaim", "PodGroup", "BatchJob"})
 WITH_REPORTS = frozenset({"PodGroup", "Queue"})
 """Their status only tells what the scheduler has done."""
 
@@ -45,4 +45,4 @@ def _is_own(cluster, value, pod: Pod, job) -> bool:
     if isinstance(value, ResourceClaim):
         members = cluster.jobs.members(cluster.jobs.job_of(pod))
         return any(value.key in claim_keys(one).values() for one in (pod, *members))
-    return value.metadata.name == job.name
+    return value.metadata.name in {job.name, *(one.name for one in pod.metadata.owner_references)}

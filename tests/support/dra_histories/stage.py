@@ -19,6 +19,7 @@ from dra_histories.checker.removals import SEARCH_SECONDS
 from dra_histories.checker.rest import SEARCHES
 from dra_histories.grouping import SimulatedGrouping
 from dra_histories.manifests import FAULT, FAULT_CONDITION
+from dra_histories.outlooks import HopelessPods
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_reports.status.group_status import pod_group_status
 from dra_scheduling.basics.times import time_of
@@ -29,6 +30,7 @@ from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.victims.settings import EvictionSettings
+from dra_scheduling.wire import key_of
 
 
 def _has_module(name: str) -> bool:
@@ -40,7 +42,7 @@ def _has_module(name: str) -> bool:
 
 
 # Older commits have no rule for their texts.
-HAS_WORDING = _has_module("dra_reports.status.wait_messages")
+HAS_WORDING = _has_module("dra_reports.status.wait_text")
 if HAS_WORDING:
     from dra_histories.wording import check_decisions, check_text
 
@@ -96,12 +98,15 @@ class WatchedApi(SimulatedApi):
     def put(self, value) -> None:
         value = self._stage.watcher.admit(value)
         self._stage.work_done.append(f"a write of {type(value).__name__} {value.metadata.name}")
+        before = self.get(type(value), key_of(value))
         super().put(value)
+        self._stage.hopeless.changed(self._stage.cluster, before, value)
         self._stage.grouping.changed(value)
 
     def remove(self, value) -> None:
         self._stage.watcher.removed(value)
         self._stage.work_done.append(f"a removal of {type(value).__name__} {value.metadata.name}")
+        self._stage.hopeless.changed(self._stage.cluster, value, None)
         super().remove(value)
         self._stage.grouping.removed(value)
 
@@ -135,6 +140,7 @@ class Stage(SimulatedCluster):
         super().__init__((), replace(SETTINGS, **known), (), time_of(now), **ports)
         self._scheduler.observe(LeadershipChanged(is_leading=False), now)
         self.watcher = watcher
+        self.hopeless = HopelessPods()
         self.api = WatchedApi(self._scheduler, now, self)
         self.grouping = SimulatedGrouping(self.api)
         self.evictions = SimulatedEvictions(self.api)
@@ -213,7 +219,11 @@ class Stage(SimulatedCluster):
         self._store_holds()
 
     def _carry_out(self, decisions) -> bool:
-        self._sampler.decided(check_decisions(self.cluster, decisions) if HAS_WORDING else decisions)
+        told = decisions
+        if HAS_WORDING:
+            told = check_decisions(self.cluster, decisions)
+            self.hopeless.decided(self.cluster, told)
+        self._sampler.decided(told)
         is_new = super()._carry_out(decisions)
         if decisions.promises or decisions.stale:
             self.evictions.carry_out()

@@ -2,6 +2,8 @@
 
 import re
 
+from msgspec.structs import astuple
+
 from dra_reports.status.wait_messages import for_people
 
 LONGEST = 250
@@ -13,9 +15,19 @@ def check_decisions(cluster, decisions):
     told = for_people(cluster, decisions)
     for one in told.conditions:
         check_text(one.message, LONGEST)
+        check_value(told.waits[one.pod.metadata.uid].reason)
     for one in (*told.stale, *told.notices):
         check_text(one.message)
     return told
+
+
+def check_value(reason) -> None:
+    """The value is stored on the pod too, and lists show its fields."""
+    for field in astuple(reason):
+        if isinstance(field, str):
+            check_text(field, LONGEST)
+    if not (reason.cause and reason.detail) or not (reason.can_wait or reason.remedy):
+        raise AssertionError(f"a value lacks its cause, or the remedy where waiting does not help: {reason}")
 
 
 def check_text(text: str, longest: float = float("inf")) -> None:
