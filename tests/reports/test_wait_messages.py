@@ -262,9 +262,25 @@ def test_a_defect_in_the_wording_is_logged_and_the_decisions_go_on():
     decisions = next(one for one in world.run() if one.conditions)
 
     with capture_logs() as logs:
-        assert with_short_messages(world.scheduler.cluster, decisions, broken) == decisions
+        told = with_short_messages(world.scheduler.cluster, decisions, broken)
 
+    assert (told.bind_groups, told.conditions) == (decisions.bind_groups, decisions.conditions)
     assert [one["event"] for one in logs] == ["could not shorten the messages"]
+
+
+def test_a_defect_in_the_wording_for_one_pod_leaves_that_of_others():
+    def broken(queue):
+        if queue == "b":
+            raise KeyError(queue)
+
+    pods = {name: {"gpus": 5, "queue": name} for name in "ab"}
+    world = VictimWorld(objects_of({"nodes": NODES, "quotas": {"a": {"quota": 8}, "b": {"quota": 8}}, "pods": pods}))
+    decisions = decided(*(each for one in world.run() for each in one.conditions))
+
+    told = with_short_messages(world.scheduler.cluster, decisions, broken)
+
+    causes = {one.pod.metadata.name: told.waits[one.pod.metadata.uid].reason.cause for one in told.conditions}
+    assert causes == {"a": "TooLarge", "b": "NotEnoughDevices"}
 
 
 @pytest.mark.parametrize(

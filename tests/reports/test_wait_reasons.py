@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_builders.gpu_worlds import GPU_NAME
 from dra_builders.shorthand import merged
 from dra_builders.values import node
-from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.gpu_clusters import cluster_of, objects, objects_of
 from dra_cases.stuck_jobs import CLASS, FLAWS, MINIMUM, queue, sound_job
 from dra_cases.told_waits import told_in, wait_of
 from dra_cases.victim_worlds import VictimWorld
@@ -22,7 +22,9 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.nodes import nomination_messages as messages
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.metadata.wait_reason import WaitOutlook
+from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.state.assignments import Refused
@@ -308,3 +310,74 @@ def test_the_gist_changes_with_the_cause():
     found += [stored_in(with_busy_devices(1), cause) for cause in ("MinRuntime", "Budget")]
 
     assert len({reason.gist for _, reason in found}) == len(found)
+
+
+def counted_for(world):
+    cluster = cluster_of(world)
+    return unsuited_nodes(cluster, cluster.pending()[0], frozenset())
+
+
+@pytest.mark.parametrize("more", [{}, {"closed": True}, {"gpus": 0}])
+def test_a_gang_whose_selected_nodes_are_in_no_rack_is_told_of_the_label(more):
+    nodes = {"a": {"gpus": 4, "labels": {"t/rack": "r1"}}, "b": {"gpus": 4, "labels": {"x": "y"}} | more}
+    pods = {"p": {"group": "g", "count": 2, "gpus": 1, "spec": {"nodeSelector": {"x": "y"}}}}
+    topologies = {"default": {"levels": [{"nodeLabel": "t/rack", "alias": "rack"}]}}
+    groups = {"g": {"min": 2, "required": "rack"}}
+
+    found = counted_for({"nodes": nodes, "topologies": topologies, "groups": groups, "pods": pods})
+
+    assert (found.cause, found.detail) == ("TopologyLabelMissing", "no node that it selects has the label t/rack")
+
+
+@pytest.mark.parametrize(
+    ("said", "cause", "outlook"),
+    [
+        ({"gpus": 4, "taints": ["node.kubernetes.io/not-ready:NoSchedule"]}, "UntoleratedTaint", MAY_START),
+        ({"gpus": 4, "taints": ["node.kubernetes.io/disk-pressure:NoSchedule"]}, "UntoleratedTaint", MAY_START),
+        ({"gpus": 4, "taints": ["example.com/own:NoSchedule"]}, "UntoleratedTaint", OTHER_NODES),
+        ({"labels": {"karpenter.sh/nodepool": "x"}}, "NodeBeingSetUp", MAY_START),
+    ],
+)
+def test_waiting_may_help_while_a_node_recovers_or_is_set_up(said, cause, outlook):
+    found = counted_for({"nodes": {"a": said}, "pods": {"p": {"gpus": 1}}})
+
+    assert (found.cause, found.outlook) == (cause, outlook)
+
+
+@pytest.mark.parametrize(("running", "outlook"), [({"old": {"gpus": 4, "runs": "a"}}, MAY_START), ({}, OTHER_NODES)])
+def test_waiting_may_help_while_the_driver_of_devices_in_use_is_away(running, outlook):
+    every = objects_of({"nodes": {"a": {"gpus": 4}}, "pods": {"p": {"gpus": 1}} | running})
+    cluster = VictimWorld([one for one in every if not isinstance(one, ResourceSlice)]).scheduler.cluster
+
+    assert unsuited_nodes(cluster, cluster.pending()[0], frozenset()).outlook is outlook
+
+
+@pytest.mark.parametrize(
+    ("reason", "outlook"), [("TriggeredScaleUp", MAY_START), ("NotTriggerScaleUp", OTHER_NODES), ("Other", OTHER_NODES)]
+)
+def test_waiting_may_help_until_cluster_autoscaler_has_refused_the_pod(reason, outlook):
+    world = VictimWorld(objects_of({"nodes": {"a": {"gpus": 1}}, "pods": {"p": {"gpus": 2}}}))
+    cluster, (outcome,) = world.scheduler.cluster, next(one for one in world.run() if one.conditions).conditions
+    about = {"involvedObject": {"uid": outcome.pod.metadata.uid}, "lastTimestamp": "2026-01-01T00:00:00Z"}
+    cluster.apply(
+        read_as(KubernetesEvent, {"metadata": {"name": "e", "namespace": "default"}, "reason": reason} | about)
+    )
+
+    assert wait_text(cluster, outcome).reason.outlook is outlook
+
+
+def test_the_name_of_a_namespace_is_not_suggested_as_a_label():
+    pods = {"p": {"spec": {"nodeSelector": {"tenant": "acme-se"}}}}
+    cluster = cluster_of({"nodes": {"a": {"labels": {"tenant": "acme-secret"}}}, "pods": pods})
+    cluster.apply(read_as(Namespace, {"metadata": {"name": "acme-secret"}}))
+
+    assert unsuited_nodes(cluster, cluster.pending()[0], frozenset()).detail == "no node has the label tenant=acme-se"
+
+
+def test_a_heartbeat_keeps_the_count_of_empty_nodes():
+    cluster = cluster_of({"nodes": {"a": {"gpus": 2}}, "pods": {"p": {"gpus": 8}}})
+    before = unsuited_nodes(cluster, cluster.pending()[0], frozenset())
+
+    cluster.apply(cluster.nodes["a"].node)
+
+    assert unsuited_nodes(cluster, cluster.pending()[0], frozenset()) is before

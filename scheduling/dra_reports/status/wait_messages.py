@@ -10,6 +10,7 @@ long a new node takes.
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from enum import IntEnum
 from functools import partial
+from operator import call
 
 from msgspec.structs import asdict, replace
 
@@ -64,6 +65,7 @@ from dra_scheduling.state.assignments import (
 from dra_scheduling.state.gang_refusals import GangRefusal, ObstacleKind
 
 _LONGEST_CAUSE = 120
+TextOf = Callable[[PodCondition], WaitText]
 
 
 class Keep(IntEnum):
@@ -90,15 +92,21 @@ class ToldDecisions(Decisions, frozen=True, kw_only=True):
     waits: Mapping[str, WaitText]
 
 
-def for_people(cluster: Cluster, decisions: Decisions, other_shard: OtherShardOf = no_other_shard) -> Decisions:
+def for_people(
+    cluster: Cluster,
+    decisions: Decisions,
+    other_shard: OtherShardOf = no_other_shard,
+    guarded: Callable[[TextOf, PodCondition], WaitText] = call,
+) -> Decisions:
     """Return the decisions with the texts that are written to conditions and Events.
 
     A pod's message has no name of another namespace. The other texts lose theirs with the Event, since they are logged.
+    Each pod's text is made by way of `guarded`, so that the caller can keep a defect to that pod.
     """
     if not (decisions.conditions or decisions.stale or decisions.notices or decisions.disruption or decisions.promises):
         return decisions
     jobs, text_of = cluster.jobs, text_maker(cluster, other_shard, hides_names=True)
-    steps, texts = decisions.disruption, [(one, text_of(one)) for one in decisions.conditions]
+    steps, texts = decisions.disruption, [(one, guarded(text_of, one)) for one in decisions.conditions]
     return replace(
         ToldDecisions(**asdict(decisions), waits={one.pod.metadata.uid: text for one, text in texts}),
         conditions=tuple(replace(one, message=text.message) for one, text in texts),
@@ -116,9 +124,7 @@ def _with_queue(cluster: Cluster, promised: Assignment) -> Assignment:
     return replace(promised, queue=cluster.jobs.queue_to_keep(promised.pod))
 
 
-def text_maker(
-    cluster: Cluster, other_shard: OtherShardOf = no_other_shard, *, hides_names: bool = False
-) -> Callable[[PodCondition], WaitText]:
+def text_maker(cluster: Cluster, other_shard: OtherShardOf = no_other_shard, *, hides_names: bool = False) -> TextOf:
     """Return `wait_text` for a cluster that does not change meanwhile. Thousands of equal pods wait at once."""
     known: dict[object, WaitText] = {}
     reader = ReaderTexts(cluster) if hides_names else None

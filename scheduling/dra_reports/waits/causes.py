@@ -16,7 +16,7 @@ from dra_scheduling.queues.queue_tree import INVALID_QUEUE, NO_QUEUE
 from dra_scheduling.state.node_failures import BINDS_KEEP_FAILING, REJECTS_PODS
 
 BEING_BOUND, TOO_LARGE, NO_NODES, GANG = "BeingBound", "TooLarge", "NoNodes", "GangDoesNotFit"
-INSUFFICIENT, UNDECIDED = "InsufficientResource", "Pending"
+INSUFFICIENT, UNDECIDED, BEING_SET_UP = "InsufficientResource", "Pending", "NodeBeingSetUp"
 NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch")
 """Of the nodes that the pod itself rules out."""
 OF_DEVICES = (refusals.NOT_ENOUGH, refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL)
@@ -84,7 +84,7 @@ _TERMS = {
     # What passes on a node.
     NODE_RESERVED: CauseTerms("Room is reserved for another job"),
     "NodeHeldForGang": CauseTerms("The nodes are held for a gang"),
-    "NodeBeingSetUp": CauseTerms("The nodes are being set up"),
+    BEING_SET_UP: CauseTerms("The nodes are being set up"),
     "NodeAvoided": CauseTerms("It has failed on the nodes"),
     "YieldingToScheduler": CauseTerms("Another scheduler comes first"),
     "MaintenanceAhead": CauseTerms("It may not end before a maintenance"),

@@ -1,4 +1,4 @@
-"""What the NodePools add to the reason of a wait: why none launches a node, or that one still may."""
+"""What autoscaling adds to the reason of a wait: why no NodePool launches a node, or that one may still come."""
 
 from collections.abc import Sequence
 
@@ -9,7 +9,9 @@ from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, Wording,
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.nodes.nomination_messages import BEHIND_NODES_OF_GANG, NOMINATED
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED
+from dra_scheduling.inventory.foreign_launches import NOT_TRIGGERED, TRIGGERED
 from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.plan import NOT_PLANNED
 from dra_scheduling.provisioning.hosts.new_hosts import LIMIT_REACHED
 from dra_scheduling.provisioning.hosts.refusals import REQUIREMENTS_CONFLICT
@@ -43,7 +45,8 @@ def main_obstacle(reasons: Sequence[FoldedReason]) -> FoldedReason | None:
 def with_new_nodes(cluster: Cluster, outcome: Refused, found: WaitReason) -> WaitReason:
     """Return the value with the obstacle to a launch. Without a lasting one, other nodes may yet come."""
     if not cluster.inventory.pools:
-        return found
+        may_come = found.outlook is WaitOutlook.NEEDS_OTHER_NODES and _may_scale_up(cluster, outcome.pod)
+        return replace(found, outlook=WaitOutlook.MAY_START, remedy="") if may_come else found
     every = refused_plan(outcome)[1]
     reasons, main = [one for one in every if one.reason != NOT_PLANNED], main_obstacle(every)
     if main and main.reason == BEHIND_NODES_OF_GANG:
@@ -55,6 +58,12 @@ def with_new_nodes(cluster: Cluster, outcome: Refused, found: WaitReason) -> Wai
         return replace(found, remedy=_LASTING[reasons[0].reason] or found.remedy)
     is_limited = any(one.reason == LIMIT_REACHED.reason for one in reasons)
     return replace(found, outlook=WaitOutlook.MAY_START, remedy=_HIGHER_LIMITS if is_limited else "")
+
+
+def _may_scale_up(cluster: Cluster, pod: Pod) -> bool:
+    """Whether Cluster Autoscaler shows itself by Events, and has not said that it has no node for the pod."""
+    foreign = cluster.inventory.foreign
+    return bool(foreign.events) and foreign.last_time(pod, NOT_TRIGGERED) <= foreign.last_time(pod, TRIGGERED)
 
 
 def _lack(cluster: Cluster, reason: FoldedReason) -> str:

@@ -3,23 +3,33 @@
 from collections import Counter
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
 from dra_reports.text.blocks import counted
-from dra_reports.waits.causes import NOT_WANTED, TOO_LARGE, terms_of
+from dra_reports.waits.causes import BEING_SET_UP, NOT_WANTED, TOO_LARGE, terms_of
 from dra_reports.waits.phrases import NO_SUCH_DEVICE, asked_devices, models_named, on_one_node
 from dra_scheduling.allocation import refusals
+from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import Refusal, did_you_mean
 from dra_scheduling.basics.resources import amount_text
+from dra_scheduling.blocked.reasons import LABEL_MISSING
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.device_criteria import Selection
 from dra_scheduling.devices.product_names import device_model
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED
 from dra_scheduling.fit.rules import static_refusals
 from dra_scheduling.gangs.empty_nodes import LeastAmount, TooLarge, most_pods, pods_when_empty, too_large
-from dra_scheduling.model.metadata.wait_reason import WaitReason
+from dra_scheduling.gangs.topology_domains import path_of
+from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.node_state import NodeState
 
 SIMILAR = 0.6
+_OF_CONDITIONS = frozenset(
+    f"node.kubernetes.io/{one}"
+    for one in ("not-ready", "unreachable", "network-unavailable", "disk-pressure", "memory-pressure", "pid-pressure")
+)
+"""Kubernetes removes these taints when the node recovers."""
 _UNCOUNTED = 1 << 62
 
 
@@ -46,20 +56,42 @@ def _why(cluster: Cluster, size: TooLarge) -> WaitReason:
     if not chosen:
         first = next(one for one in next(iter(refused.values())) if one.reason in NOT_WANTED)
         return _lasting(first.reason, _lack_of_labels(cluster, member) or first.message)
+    if labels := size.question.labels:
+        chosen = [one for one in chosen if path_of(cluster, labels, one.node.name)]
+        if not chosen:
+            return _lasting(LABEL_MISSING, f"no node that it selects has the label {' and '.join(labels)}")
+    if coming := [one for one in chosen if one.node.is_being_set_up]:
+        return WaitReason(cause=BEING_SET_UP, detail=refused[coming[0].node.name][0].message, nodes=len(coming))
     # A node that is cordoned, tainted or faulty is the cause only if the job would fit with it.
     if most_pods(cluster, chosen, size.question) >= size.wanted:
-        useful = (one for one in chosen if pods_when_empty(cluster, one, demands, 1))
-        return _closed([some[0] for one in useful if (some := refused[one.node.name])], size)
+        closed = [one for one in chosen if refused[one.node.name] and pods_when_empty(cluster, one, demands, 1)]
+        found = _closed([refused[one.node.name][0] for one in closed], size)
+        is_ailing = any(taint.key in _OF_CONDITIONS for one in closed for taint in one.node.spec.taints)
+        return _passing(found, "have an administrator repair the nodes") if is_ailing else found
     if not size.pods:
         for demand in demands:
             if (largest := max(_amount_on(cluster, one, demand) for one in chosen)) < demand.amount:
-                return _lack(cluster, member, demand, largest)
+                found = _lack(cluster, member, demand, largest)
+                is_away = not largest and any(_has_lost(cluster, one, demand) for one in chosen)
+                return _passing(found, "have an administrator check the driver on the nodes") if is_away else found
     return _lasting(TOO_LARGE, size.text("it"))
 
 
 def _lasting(cause: str, detail: str, needs: str = "", nodes: int = 0) -> WaitReason:
     _, outlook, remedy = terms_of(cause, is_of_nodes=True)
     return WaitReason(cause=cause, detail=detail, needs=needs, nodes=nodes, outlook=outlook, remedy=remedy)
+
+
+def _passing(found: WaitReason, remedy: str) -> WaitReason:
+    return replace(found, outlook=WaitOutlook.MAY_START, remedy=f"if that lasts, {remedy}")
+
+
+def _has_lost(cluster: Cluster, state: NodeState, demand: LeastAmount) -> bool:
+    """Whether pods on the node use what it does not announce, as while its driver or device plugin restarts."""
+    pods = cluster.placements.pods_on(state.node.name)
+    if demand.resource:
+        return any(pod_requests(one).get(demand.resource) for one in pods)
+    return not any(one.width for one in cluster.pools.on_node(state.place)) and any(one.has_claims for one in pods)
 
 
 def _closed(found: Sequence[Refusal], size: TooLarge) -> WaitReason:
@@ -78,7 +110,9 @@ def _lack_of_labels(cluster: Cluster, pod: Pod) -> str:
     labels = [one.node.metadata.labels for one in cluster.nodes.values()]
     for key, wanted in (*((key, (value,)) for key, value in pod.spec.node_selector.items()), *asked):
         if (values := {one[key] for one in labels if key in one}).isdisjoint(wanted) and wanted:
-            near = did_you_mean(wanted[0], values, SIMILAR) if values else did_you_mean(key, set[str]().union(*labels))
+            # A value may be the name of another team.
+            known = (one for one in values if one not in cluster.namespaces)
+            near = did_you_mean(wanted[0], known, SIMILAR) if values else did_you_mean(key, set[str]().union(*labels))
             return f"no node has the label {key}={' or '.join(wanted)}{near}"
     return ""
 
