@@ -1,4 +1,7 @@
-"""Which devices a cluster has and what state they are in: those of ResourceSlices, and the GPUs of device plugins."""
+"""Which devices a cluster has and what state they are in: those of ResourceSlices, and the GPUs of device plugins.
+
+While pods of a stopped plugin run, their GPUs count as used, and the node's other GPUs as held.
+"""
 
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence

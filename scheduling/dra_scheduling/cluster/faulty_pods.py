@@ -1,4 +1,8 @@
-"""Which running pods have faulty devices or nodes, and why. It follows the API alone: no statement changes it."""
+"""Which running pods have faulty devices or nodes, and why. It follows the API alone: no statement changes it.
+
+A GPU has left its slice only if the newest generation of its pool is complete and valid. A pool that is gone does not
+count, nor does an empty first generation, since a driver that restarts looks like that.
+"""
 
 from collections.abc import Callable, Iterable, Iterator
 

@@ -2,6 +2,9 @@
 
 The name tells how many of the card's compute slices it takes: `3g.40gb` three, and `1c.3g.40gb` one of those. What
 follows the memory, such as `+me` or a device plugin's `.shared`, changes nothing.
+
+The name does not tell the card. So `1g.24gb` counts a quarter on a GH200 too, although that has seven slices, and a
+card that mixes it with other profiles can count up to 1.08.
 """
 
 import re

@@ -3,6 +3,8 @@
 The allocator knows no charges, so the dearer cards are hidden from it by one more selector.
 
 A node that is only planned is judged by its first card that fits.
+
+Only a pod under a ceiling prefers the cheaper cards: one that is not preemptible, or whose queue has a limit.
 """
 
 import json

@@ -6,6 +6,9 @@ and is not another vendor's.
 
 kubelet deletes the slices when it starts, while their devices stay in use. So a pool that is not published counts as
 long as it has taken devices, if it is named as all known drivers do it: after the class and the node.
+
+MIG resources can be announced twice too, but NVIDIA's channels cannot. The node's GPUs count once, by the plugin's
+number.
 """
 
 from collections.abc import Iterable, Iterator, Mapping

@@ -5,6 +5,8 @@ one kind found no room after others, it starts over with those in front. Only th
 failure is a proof. A gang that was placed on the first devices that fit gets its preferred ones in the end. If
 members then meet on a shared GPU, one more quick search tries to keep them apart. A placement on a node on which the
 gang has failed stands only if there is none without it, in whichever domain.
+
+A claim that several members use is allocated once, within reach of them all.
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence

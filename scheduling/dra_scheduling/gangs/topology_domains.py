@@ -1,4 +1,8 @@
-"""The domains of a Topology. A domain is a path of label values, so equally named racks of two blocks are two racks."""
+"""The domains of a Topology. A domain is a path of label values, so equally named racks of two blocks are two racks.
+
+If the nodes of all running members lose a required label, as when NVIDIA's driver restarts, further members wait until
+it is back.
+"""
 
 from collections.abc import Iterable
 

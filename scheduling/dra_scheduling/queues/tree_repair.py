@@ -5,6 +5,9 @@ amount that has `slipped`. All other fields take effect, or breaking a Queue wou
 earlier spec, a queue that does not reach the top becomes a top queue, and keeps its `errors`.
 
 A kept definition of a device resource belongs to no queue. It counts for all that name the resource.
+
+A quota of a name without any known definition may be meant for any device of which the queue has no quota. So the queue
+keeps that many from other queues and its replicas stay protected, but it reclaims nothing by that quota.
 """
 
 from collections.abc import Collection, Iterator, Mapping

@@ -1,4 +1,7 @@
-"""The users of a queue with `fairSharing`, and what each of them uses."""
+"""The users of a queue with `fairSharing`, and what each of them uses.
+
+A child queue inherits the field, and counts its users separately.
+"""
 
 from collections.abc import Hashable, Mapping
 

@@ -3,6 +3,9 @@
 A rejected pod leaves its machine empty, and an empty one may go within a minute. So the pause before the next purchase
 cannot rest on the nodes that are avoided. It doubles with each round of machines, and ends when a pod starts. Machines
 that were bought together are one round, or a large gang would wait for an hour after one hiccup of a device plugin.
+
+A controller that is created again under the same name inherits the pause. A restart keeps only the rejections whose
+pods still exist, and knows their NodePool only while the node exists.
 """
 
 from collections.abc import Iterable, Iterator

@@ -3,6 +3,8 @@
 kubelet mounts volumes, prepares claims and creates the sandbox, and only then pulls images. From 1.36 on it sets
 `PodReadyToStartContainers` before the pull; older ones do so afterwards. The condition does not say which of the steps
 before fails, so the cause may be the pod's own: a missing Secret, a bad device config, a peer that has not come.
+
+A restart of the scheduler forgets the moves, but not the deadlines, so each restart may move a pod once more.
 """
 
 import re

@@ -2,6 +2,8 @@
 
 The bound counts from a creation time, so neither a restart nor other victims renew it. The threshold does not depend on
 the bound: a longer one would otherwise spare fewer victims.
+
+Meanwhile the job reserves no sooner than any other, so later jobs can take GPUs that come free one by one.
 """
 
 from math import floor, inf

@@ -7,6 +7,8 @@ plugin's resource gets it from the plugin, as kube-scheduler would decide.
 
 `extendedResourceClaimStatus` cannot be cleared. A pod that went to a plugin after a failed attempt with DRA is
 therefore recognized only by its BindRequest. Without that, it keeps new pods from the node's plugin until it ends.
+
+A job that needs the node to change over must be allowed to evict every pod that prevents it. Otherwise it evicts none.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence

@@ -1,4 +1,8 @@
-"""kube-scheduler's InterPodAffinity: a pod's own affinity and anti-affinity, and the terms of others that select it."""
+"""kube-scheduler's InterPodAffinity: a pod's own affinity and anti-affinity, and the terms of others that select it.
+
+Affinity on a topology label keeps pods together, but without a gang the first may choose a domain that is too small for
+the rest.
+"""
 
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 

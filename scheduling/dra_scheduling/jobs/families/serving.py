@@ -1,4 +1,7 @@
-"""Knative and KServe, whose pods belong to Deployments, and the servers of JupyterHub, which have no owner."""
+"""Knative and KServe, whose pods belong to Deployments, and the servers of JupyterHub, which have no owner.
+
+A `canary` entry of KServe's Standard mode is a service of its own.
+"""
 
 from collections import Counter
 from typing import ClassVar

@@ -3,6 +3,9 @@
 Tenants write budgets, so one must not keep borrowed GPUs from the queue that owns them. A job within its quota that has
 found no other victims therefore searches once more, as its *last resort*. A job that already waited when this
 rule came into force has none, or an upgrade would evict running pods.
+
+If the victims together exceed a budget, all of them that it selects must have borrowed. For guests, the quota is the
+remainder.
 """
 
 from collections.abc import Collection, Iterator, Sequence
