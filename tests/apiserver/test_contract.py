@@ -145,6 +145,16 @@ def new_pod(talk: Conversation, name: str, **spec: object) -> Pod:
 
 
 @story
+async def conditions_keep_the_order_of_their_patch(talk: Conversation) -> None:
+    new_pod(talk, "p")
+    path = f"/api/v1/namespaces/{talk.namespace}/pods/p/status"
+    for kinds, order in (("A", "A"), ("AB", "AB"), ("C", "CAB"), ("AD", "CADB"), ("BA", "CDBA")):
+        patch = {"status": {"conditions": [READY | {"type": kind} for kind in kinds]}}
+        stored = talk.call("PATCH", path, patch, STRATEGIC_PATCH)["status"]["conditions"]
+        assert "".join(one["type"] for one in stored) == order
+
+
+@story
 async def a_pod_is_bound_once_and_only_as_it_was_seen(talk: Conversation) -> None:
     pods, pod = KubePods(talk), new_pod(talk, "p")
     path = f"/api/v1/namespaces/{talk.namespace}/pods/p"

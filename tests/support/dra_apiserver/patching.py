@@ -83,12 +83,14 @@ def _merged_list(before: list[Json], patch: list[Json], key: str) -> list[Json]:
     if any(key not in one for one in patch):
         raise bad_request(f"an entry of a list does not contain its merge key {key}")
     entries = {one[key]: one for one in before}
-    added = []
+    places = {name: place for place, name in enumerate(entries)}
+    named = {one[key] for one in patch}
+    others, merged = [name for name in entries if name not in named], {}
+    # As on the real server, the patch keeps its order, and yields only to entries that were ahead of the same entry.
     for one in patch:
-        if one.get("$patch") == "delete":
-            entries.pop(one[key], None)
-        elif one[key] in entries:
-            entries[one[key]] = strategically_merged(entries[one[key]], one)
-        else:
-            added.append(strategically_merged(None, one))
-    return [*added, *entries.values()]
+        if one.get("$patch") != "delete":
+            while others and places[others[0]] < places.get(one[key], -1):
+                ahead = others.pop(0)
+                merged[ahead] = entries[ahead]
+            merged[one[key]] = strategically_merged(merged.get(one[key], entries.get(one[key])), one)
+    return [*merged.values(), *(entries[name] for name in others)]
