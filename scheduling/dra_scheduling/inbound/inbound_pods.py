@@ -25,7 +25,7 @@ from dra_scheduling.inbound.waiting_pods import EqualPods, WaitingPods, Way
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey, PoolKey
-from dra_scheduling.model.pods import POD_SCHEDULED, UNSCHEDULABLE, Node, Pod, PodCondition, claim_keys
+from dra_scheduling.model.pods import UNSCHEDULABLE, Node, Pod, PodCondition, claim_keys
 from dra_scheduling.model.shards import OF_SHARD
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.state.node_state import NodeState, charge_of
@@ -366,7 +366,7 @@ class InboundPods:
         elif pod.status.resource_claim_statuses != before.pod.status.resource_claim_statuses:
             # It is not tried before it has its claims.
             way = replace(way, since=now)
-        is_news = _condition(pod) != _condition(before.pod)
+        is_news = pod.scheduled_condition != before.pod.scheduled_condition
         if refusal is None and not pod.spec.node_name and (is_news or (was_named and not named)):
             self._call_off(pod)
             return Way(arrived=now, since=now)
@@ -435,13 +435,9 @@ def _nominee(uid: str) -> str:
     return f"{uid} nominated"
 
 
-def _condition(pod: Pod) -> PodCondition | None:
-    return next((one for one in pod.status.conditions if one.type == POD_SCHEDULED), None)
-
-
 def _refusal(pod: Pod) -> PodCondition | None:
     """Return the condition that no node takes the pod. After `SchedulerError` it is tried again at once."""
-    return found if (found := _condition(pod)) and found.reason == UNSCHEDULABLE else None
+    return found if (found := pod.scheduled_condition) and found.reason == UNSCHEDULABLE else None
 
 
 def _special_key(followed: FollowedPod) -> ObjectKey | None:

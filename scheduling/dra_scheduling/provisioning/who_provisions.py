@@ -98,7 +98,7 @@ def is_left(pod: Pod, pools: Iterable[NodePool]) -> bool:
 
 def asks_for_node(pod: Pod) -> bool:
     """Whether autoscalers act on the pod as the API shows it."""
-    is_marked = any(one.type == "PodScheduled" and one.reason == UNSCHEDULABLE for one in pod.status.conditions)
+    is_marked = pod.scheduled_reason == UNSCHEDULABLE
     return is_marked and not pod.status.nominated_node_name
 
 

@@ -5,11 +5,13 @@ import pytest
 from dra_cases.call_counts import calls_to
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
+from dra_cases.written_pods import with_wait
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cycle.nodes.autoscaler_demand import COUNTED_SECONDS, AutoscalerDemand, queue_reason
 from dra_scheduling.model.crds.holds import GANG_NODE, Beneficiary, Hold
 from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
+from dra_scheduling.model.metadata.wait_reason import WaitReason
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Refused
 
@@ -64,6 +66,18 @@ def test_the_next_pod_asks_once_an_earlier_one_is_gone_or_has_asked_in_vain():
 
     assert [stays, cluster.pending()[1]] == asking(cluster, demand, 1.0)
     assert asking(cluster, demand, 1.0 + COUNTED_SECONDS) == list(cluster.pending()[2:4])
+
+
+def test_a_new_leader_takes_the_turns_from_pod_scheduled_and_not_from_the_stored_cause():
+    cluster = full_cluster({"pods": {"p": {"count": 3}}})
+    shown = ("NotScheduled", "Unschedulable", "Unschedulable")
+    for pod, reason in zip(list(cluster.pending()), shown, strict=True):
+        cluster.apply(with_wait(pod, WaitReason(cause="Unschedulable"), "waits", reason))
+    demand = AutoscalerDemand(cluster)
+
+    demand.take_over(0.0)
+
+    assert [one.key for one in asking(cluster, demand)] == [one.key for one in cluster.pending()[1:]]
 
 
 def test_a_review_changes_no_sums_of_queues_with_ample_room():

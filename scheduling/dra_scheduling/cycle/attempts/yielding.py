@@ -26,7 +26,7 @@ from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.inbound.contests import Contest, amount_contest, device_contest, left_with, these
 from dra_scheduling.inbound.inbound_pods import InboundPods, InboundState
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.pods import POD_SCHEDULED, UNSCHEDULABLE, Pod
+from dra_scheduling.model.pods import UNSCHEDULABLE, Pod
 from dra_scheduling.state.assignments import Assignment, Outcome, Waiting
 from dra_scheduling.state.node_state import charge_of
 
@@ -111,8 +111,7 @@ class Yielding(LoopPart):
             self.since.pop(uid, None)
             return True
         is_long = now >= self.since.setdefault(uid, now) + self._inbound.waiting.seconds
-        shown = (one.reason for one in outcome.pod.status.conditions if one.type == POD_SCHEDULED)
-        return is_long or UNSCHEDULABLE not in shown
+        return is_long or outcome.pod.scheduled_reason != UNSCHEDULABLE
 
     def contest_for(self, place: Assignment, *, is_assumed: bool) -> Contest | None:
         """Return the contest for a place, if there is one."""

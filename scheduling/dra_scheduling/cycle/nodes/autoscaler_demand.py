@@ -114,7 +114,7 @@ class AutoscalerDemand:
         unknown = [pod for pod in self._cluster.pending() if pod.key not in self._requests]
         unknown = [pod for pod in unknown if self._cluster.jobs.job_of(pod).marks_unschedulable]
         for reason in (UNSCHEDULABLE, NOT_SCHEDULED):
-            self._add_refused(pod for pod in unknown if any(one.reason == reason for one in pod.status.conditions))
+            self._add_refused(pod for pod in unknown if pod.scheduled_reason == reason)
 
     def beyond_limits(self, outcomes: Iterable[object], now: float, ignored: Container[str] = ()) -> frozenset[str]:
         """Return the UIDs of the refused pods for which their queue has no room beside those that ask already.

@@ -17,7 +17,6 @@ import msgspec
 from dra_kube.api import STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError, ThrottledError, UnclearError
 from dra_kube.retry import Backoff
-from dra_operator.api.binder_ports import POD_SCHEDULED
 from dra_operator.api.events import Recorder, normal, warning
 from dra_operator.api.object_requests import path_of
 from dra_operator.concurrency import wait_at_most
@@ -34,7 +33,7 @@ from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES, queue_reason
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.metadata.wait_reason import WaitReason, last_wait, stored_reason
-from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, PodCondition
+from dra_scheduling.model.pods import POD_SCHEDULED, UNSCHEDULABLE, Pod
 from dra_scheduling.model.shards import NO_LEADER
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, WAITING_FOR_NODE
 from dra_scheduling.queues.quota_waits import QuotaWaitCause
@@ -92,10 +91,6 @@ class _PodReport(msgspec.Struct, eq=False):
 def _has_left(report: _PodReport, pod: Pod) -> bool:
     """Whether the pod has been placed, or has gone to another shard."""
     return bool(pod.spec.node_name) or pod.spec.scheduler_name != report.pod.spec.scheduler_name
-
-
-def _scheduled_condition(pod: Pod) -> PodCondition | None:
-    return next((one for one in pod.status.conditions if one.type == POD_SCHEDULED), None)
 
 
 class PodStatusWriter(Writer):
@@ -182,7 +177,7 @@ class PodStatusWriter(Writer):
     def _nominated(self, outcome: Nominated, shown: str, text: WaitText) -> None:
         report = self._report(outcome.pod, shown, text, summary=NOMINATED, node=outcome.node)
         # What the condition says already, an earlier process has reported.
-        if outcome.message != report.nominated and not self._says_so(report):
+        if outcome.message != report.nominated and not self._has_told(report):
             self._recorder.report(normal(outcome.pod, NOMINATED, outcome.message))
         report.nominated = outcome.message
 
@@ -207,7 +202,7 @@ class PodStatusWriter(Writer):
         shown = value.status.nominated_node_name
         if _has_left(report, value):
             self.forget(value.metadata.uid)
-        elif any(one.reason == NO_LEADER for one in value.status.conditions):
+        elif value.scheduled_reason == NO_LEADER:
             # The default shard learns only at its next read that this one has a leader.
             self._enqueue(report)
         elif shown != report.node and (report.node or shown == report.former_node):
@@ -322,12 +317,19 @@ class PodStatusWriter(Writer):
         found = self._cache.get(Pod, report.pod.key)
         return found if found is not None and found.metadata.uid == report.pod.metadata.uid else None
 
+    def _has_told(self, report: _PodReport) -> bool:
+        """Whether people can read it on the pod already, even if its value is still to be stored."""
+        pod = self._cached(report) or report.pod
+        present = pod.scheduled_condition
+        shown = present and (present.status, present.reason, present.message, pod.status.nominated_node_name)
+        return shown == ("False", report.reason, report.text.message, report.node) or self._says_so(report)
+
     def _says_so(self, report: _PodReport) -> bool:
         pod = self._cached(report) or report.pod
         # The condition of a gated pod is the API server's, or what MultiKueue mirrors from another cluster.
         if report.reason == GATED or pod.spec.scheduling_gates:
             return True
-        present = _scheduled_condition(pod)
+        present = pod.scheduled_condition
         if present is None or (present.status, present.reason) != ("False", report.reason):
             return False
         stored = stored_reason(pod)
@@ -351,11 +353,11 @@ class PodStatusWriter(Writer):
         report.writes += 1
         report.write_after = now + CONDITION_PAUSES.pause(report.writes)
         meta = report.pod.metadata
-        body = self._patch(report, cached)
+        body, is_news = self._patch(report, cached), not self._has_told(report)
         try:
             await self._api.request("PATCH", path_of(report.pod, "status"), body, content_type=STRATEGIC_PATCH)
             report.failures = 0
-            if report.has_event_to_come:
+            if report.has_event_to_come and is_news:
                 if report.kinds != report.kinds_of_event:
                     report.event_after = now
                 self._event(report)
@@ -382,7 +384,7 @@ class PodStatusWriter(Writer):
 
     def _patch(self, report: _PodReport, cached: Pod | None) -> Json:
         pod = cached or report.pod
-        before, (message, reason) = _scheduled_condition(pod), self._to_store(report, stored_reason(pod))
+        before, (message, reason) = pod.scheduled_condition, self._to_store(report, stored_reason(pod))
         condition: Json = {"type": POD_SCHEDULED, "status": "False", "reason": report.reason, "message": message}
         if before is None or before.status != "False":
             condition["lastTransitionTime"] = timestamp()

@@ -3,6 +3,7 @@ import pytest
 
 from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.values import pod
+from dra_cases.written_pods import with_wait
 from dra_kube.api import Json
 from dra_kube.errors import ConflictError
 from dra_operating.clock import ManualClock
@@ -11,6 +12,7 @@ from dra_operating.objects import raw
 from dra_operator.api.events import Recorder
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_operator.watch.cache import Cache
+from dra_reports.status.wait_text import plain_text
 from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.model.pods import PodStatus as Status
@@ -72,6 +74,16 @@ async def test_a_pod_is_told_once_of_each_node_claim(world: World) -> None:
 
 
 async def test_what_an_earlier_process_told_is_not_told_again(world: World) -> None:
+    earlier = World()
+    await earlier.decide(nominated("n-1"))
+    world.show(read(earlier.api.objects[PATH]))
+
+    await world.decide(nominated("n-1"))
+
+    assert (world.events(), world.conditions()) == ([], [])
+
+
+async def test_what_an_older_scheduler_told_gets_its_value_and_no_second_event(world: World) -> None:
     condition = PodCondition(
         type="PodScheduled", status="False", reason="Unschedulable", message="waits for NodeClaim n-1"
     )
@@ -79,7 +91,7 @@ async def test_what_an_earlier_process_told_is_not_told_again(world: World) -> N
 
     await world.decide(nominated("n-1"))
 
-    assert (world.events(), world.conditions()) == ([], [])
+    assert (world.events(), [one["message"] for one in world.conditions()]) == ([], [condition.message])
 
 
 async def test_a_nominated_node_is_written_and_cleared_without_a_pause(world: World) -> None:
@@ -107,10 +119,7 @@ async def test_a_nomination_that_met_a_newer_pod_is_written_as_soon_as_that_is_s
 async def test_only_an_own_nomination_is_cleared_if_it_is_seen_after_its_end(
     world: World, seen: str, written: list[str | None]
 ) -> None:
-    condition = PodCondition(
-        type="PodScheduled", status="False", reason="Unschedulable", message="waits for NodeClaim n-1"
-    )
-    world.show(msgspec.structs.replace(pod("p"), status=Status(conditions=(condition,))))
+    world.show(with_wait(pod("p"), plain_text("Nominated", "waits for NodeClaim n-1")))
     for node in ("n1", ""):
         await world.decide(msgspec.structs.replace(nominated("n-1"), node=node))
 

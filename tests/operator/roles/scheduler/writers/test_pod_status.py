@@ -3,7 +3,7 @@ import pytest
 
 from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.values import pod
-from dra_kube.api import Json
+from dra_kube.api import STRATEGIC_PATCH, Json
 from dra_kube.errors import error_of
 from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
@@ -11,7 +11,9 @@ from dra_operating.objects import raw
 from dra_operator.api.events import Recorder
 from dra_operator.roles.scheduler.writers.pod_status import EVENT_LIFE_SECONDS, PASSING_SECONDS, PodStatusWriter
 from dra_operator.watch.cache import Cache
+from dra_reports.status.wait_text import WaitText
 from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason
+from dra_scheduling.model.metadata.wait_reason import LAST_WAIT, WaitReason, stored_reason
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.state.assignments import Assignment, Outcome, Unschedulable, Waiting
 from dra_scheduling.wire import read
@@ -65,6 +67,12 @@ class World:
         """Every condition written so far."""
         return [body["status"]["conditions"][0] for _, path, body in self.api.calls if path == f"{PATH}/status"]
 
+    def stored(self) -> Pod:
+        """Lets the cache catch up with the server, and returns the pod."""
+        self.cache.put(value := read(self.api.objects[PATH]))
+        self.status.changed(value)
+        return value
+
     def event_counts(self) -> list[int]:
         return [value["count"] for path, value in self.api.objects.items() if "/events/" in path]
 
@@ -99,11 +107,56 @@ async def test_a_write_is_meant_for_this_pod_and_not_for_the_next_of_its_name(wo
 
 
 async def test_what_the_pod_says_already_is_not_written_again(world: World) -> None:
-    world.show(with_condition(pod("p"), status="False", reason="Unschedulable", message="0/1 nodes fit"))
+    earlier = World()
+    await earlier.decide(refused("0/1 nodes fit"))
+    world.show(earlier.stored())
 
     await world.decide(refused("0/1 nodes fit"))
 
     assert world.conditions() == []
+
+
+async def test_value_and_message_go_into_one_write(world: World) -> None:
+    reason = WaitReason(cause="NotEnoughDevices", detail="at most 1 free", needs="2 GPUs", nodes=3)
+
+    world.status.decided(refused(), text=WaitText(reason, ("too few devices",)))
+    await world.run()
+
+    (body,) = (body for _, path, body in world.api.calls if path.startswith(PATH))
+    assert [one["type"] for one in body["status"]["conditions"]] == ["PodScheduled", LAST_WAIT]
+    assert body["status"]["conditions"][0]["message"] == "too few devices"
+    assert msgspec.structs.replace(stored_reason(world.stored()), gist=0, length=0, checksum=0) == reason
+
+
+@pytest.mark.parametrize(
+    ("outcome", "reason", "events"),
+    # A refusal is reported once by each process, whatever the pod says.
+    [(refused(), "Unschedulable", [1]), (waiting("ClaimMissing"), "ClaimMissing", [])],
+)
+async def test_a_message_without_a_value_gets_it_by_one_write_that_is_no_news(world: World, outcome, reason, events):
+    world.show(with_condition(pod("p"), status="False", reason=reason, message=outcome.message))
+
+    for _ in range(3):
+        await world.decide(outcome)
+        world.clock.advance(100)
+        await world.run()
+        assert stored_reason(world.stored()).detail == outcome.message
+
+    assert ([one["message"] for one in world.conditions()], world.event_counts()) == ([outcome.message], events)
+
+
+async def test_a_value_does_not_count_once_an_older_scheduler_has_rewritten_its_message(world: World) -> None:
+    await world.decide(refused("ours"))
+    theirs = {"status": {"conditions": [{"type": "PodScheduled", "message": "theirs"}]}}
+    world.api.server.call("PATCH", f"{PATH}/status", theirs, STRATEGIC_PATCH)
+    assert [one.type for one in world.stored().status.conditions] == ["PodScheduled", LAST_WAIT]
+    assert stored_reason(world.stored()) is None
+    world.clock.advance(100)
+
+    await world.decide(refused("ours"))
+
+    assert [one["message"] for one in world.conditions()] == ["ours", "ours"]
+    assert stored_reason(world.stored()).detail == "ours"
 
 
 async def test_another_message_keeps_the_time_since_which_the_pod_waits(world: World) -> None:
@@ -141,24 +194,6 @@ async def test_an_event_is_repeated_only_before_the_server_would_delete_it(world
         world.clock.advance(EVENT_LIFE_SECONDS / 20)
 
     assert world.event_counts() == [3]
-
-
-@pytest.mark.parametrize(
-    ("message", "writes"),
-    [
-        ("0/10 nodes fit: not enough cpu on 2 (at most 500m free); too few devices on 8 (at most 3 free)", 0),
-        ("0/11 nodes fit: too few devices on 9 (at most 1 free); not enough cpu on 2 (at most 2 free)", 1),
-        ("0/10 nodes fit: too few devices on 10 (at most 1 free)", 1),
-        ("0/10 nodes fit: too few devices on 9 (at most 1 free); not enough memory on 1 (at most 2 free)", 1),
-    ],
-)
-async def test_a_refusal_is_written_for_another_cause_but_not_for_other_counts(world: World, message, writes) -> None:
-    said = "0/10 nodes fit: too few devices on 9 (at most 1 free); not enough cpu on 1 (at most 2 free)"
-    world.show(with_condition(pod("p"), status="False", reason="Unschedulable", message=said))
-
-    await world.decide(refused(message))
-
-    assert len(world.conditions()) == writes
 
 
 @pytest.mark.parametrize(("reason", "events"), [("ClaimMissing", [1]), ("ClaimNotCreated", [])])
@@ -247,7 +282,7 @@ async def test_a_refused_write_is_repeated_after_a_pause(world: World, code, is_
             assert len(world.conditions()) == tries
             world.clock.advance(seconds)
             await world.run()
-    assert len(world.api.objects[PATH]["status"]["conditions"]) == 1
+    assert [one.type for one in world.stored().status.conditions] == ["PodScheduled", LAST_WAIT]
 
 
 @pytest.mark.parametrize(("reason", "later"), [("SchedulingGated", []), ("GangIncomplete", ["GangIncomplete"])])
