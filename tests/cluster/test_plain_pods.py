@@ -8,6 +8,8 @@ from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_controlplane.client import ApiError
 from dra_controlplane.waiting import wait_until
+from dra_scheduling.model.metadata.wait_reason import LAST_WAIT, stored_reason
+from dra_scheduling.wire import read
 
 FAULTS = {
     "409": answer(409),
@@ -91,6 +93,33 @@ def test_a_scheduler_that_is_killed_after_a_binding_finds_it(
 
     world.pending("second", FULL)
     assert world.bound_pods() == ["first"]
+
+
+@pytest.mark.controlplane
+@pytest.mark.parametrize("is_gated", [False, True])
+def test_pod_scheduled_stays_the_first_condition_and_the_second_one_does_no_harm(
+    world: World, node: str, *, is_gated: bool
+) -> None:
+    def conditions() -> list[tuple[str, str]]:
+        return [(one["type"], one["status"]) for one in world.api.request("GET", path)["status"]["conditions"]]
+
+    path = f"/api/v1/namespaces/{world.namespace}/pods/first"
+    # A gated pod has the server's PodScheduled before ours.
+    world.pod("first", on=world.named("n2"), schedulingGates=[{"name": "example.com/gate"}] * is_gated)
+    world.api.patch(path, {"spec": {"schedulingGates": None}})
+    world.pending("first", "nodes")
+    assert conditions() == [("PodScheduled", "False"), (LAST_WAIT, "True")]
+
+    world.node("n2")
+    world.bound("first")
+
+    assert conditions() == [("PodScheduled", "True"), (LAST_WAIT, "True")]
+    assert stored_reason(read(world.api.request("GET", path))) is None
+    # Like kubelet, which sends all conditions back with its own.
+    status = world.api.request("GET", path)["status"]
+    ready = [*status["conditions"], {"type": "Ready", "status": "True"}]
+    world.patch_status("v1/pods", "first", {"phase": "Running", "conditions": ready})
+    assert conditions() == [("PodScheduled", "True"), (LAST_WAIT, "True"), ("Ready", "True")]
 
 
 @pytest.mark.controlplane

@@ -24,8 +24,8 @@ def backlog(gpus: int = 1, **settings: str) -> SmallSite:
 
 def asking(site: SmallSite) -> str:
     pods = sorted(site.server.objects("pods").items())
-    reasons = ((name, one.get("reason")) for (_, name), pod in pods for one in pod["status"].get("conditions", ()))
-    return "".join(name for name, reason in reasons if reason == "Unschedulable")
+    said = ((name, one) for (_, name), pod in pods for one in pod["status"].get("conditions", ()))
+    return "".join(name for name, one in said if (one["type"], one.get("reason")) == ("PodScheduled", "Unschedulable"))
 
 
 def test_pods_take_turns_and_at_no_moment_ask_for_more_than_the_limit_even_across_a_crash() -> None:

@@ -7,6 +7,7 @@ from random import Random
 import pytest
 
 from dra_apiserver.server import MemoryServer
+from dra_cases.written_pods import wait_status
 from dra_histories.checker.books import Books
 from dra_histories.checker.events import (
     Bound,
@@ -26,6 +27,7 @@ from dra_histories.controllers.pods import LonePod
 from dra_histories.manifests import DRIVER, RESOURCES, claim_spec, manifest, queue_object
 from dra_histories.plans import Wish
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.metadata.wait_reason import WaitReason
 from dra_soak.checker.eviction_rights import EvictionRights
 from dra_soak.checker.loose_ends import idle_jobs, loose_ends
 from dra_soak.checker.quiet import WATCHED_SECONDS, QuietJudge
@@ -439,3 +441,21 @@ def test_at_rest_a_queue_may_get_only_the_averages_of_its_users_and_only_when_du
     site.loop.advance(WATCHED_SECONDS)
 
     assert [invariant for invariant, _ in judge.faults()] == ["quiet"] * is_work
+
+
+def test_at_rest_a_write_is_work_even_if_it_changes_only_the_stored_reason_of_a_pod():
+    site = Site()
+
+    def store(cause: str) -> bytes:
+        body = {"status": wait_status(WaitReason(cause=cause), "waits")}
+        site.stored.patch(site.stored.get("Pod", "default", "p"), body, "status")
+        return json.dumps(body).encode()
+
+    store("Unschedulable")
+    judge = QuietJudge(site.world, 0, set())
+    site.loop.advance(rest_begins(site.world.history, 0, WATCHED_SECONDS) + 1)
+    # The reasons of the second condition look like a turn at asking autoscalers.
+    judge.answered("PATCH", f"{PODS}/p/status", store("NotScheduled"))
+    site.loop.advance(WATCHED_SECONDS)
+
+    assert [invariant for invariant, _ in judge.faults()] == ["quiet"]

@@ -8,6 +8,9 @@ import pytest
 
 from dra_browser.served_view import ServedView
 from dra_cases.command import dra
+from dra_cases.written_pods import wait_status
+from dra_histories.manifests import manifest
+from dra_scheduling.model.metadata.wait_reason import LAST_WAIT, WaitReason
 from dra_soak.teams.team_site import NAMESPACES, TeamSite
 
 pytestmark = pytest.mark.slow
@@ -44,7 +47,17 @@ def test_teams_that_submit_at_random_never_read_each_others_names(seed):
     site.run(lambda _: site.play(40))
 
     assert site.names.leaks == []
+    assert LAST_WAIT in site.names.texts["Pod"]
     assert any(text.startswith("uid-") or " uid-" in text for text in site.names.texts["Event"] if " of queue " in text)
+
+
+def test_the_judge_finds_a_name_that_only_the_stored_reason_has():
+    site = TeamSite()
+    status = wait_status(WaitReason(cause="NodeReserved", detail=f"for {KIWI}/job"), "reserved")
+
+    site.server.put(manifest("v1", "Pod", "p", {"namespace": MANGO}, spec={"containers": []}, status=status))
+
+    assert [f"for {KIWI}/job" in one for one in site.names.leaks] == [True]
 
 
 def test_a_reclaim_is_told_by_uid_and_queue_and_dra_has_the_name_for_those_who_may_read_it(tmp_path):

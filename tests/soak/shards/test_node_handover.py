@@ -186,7 +186,8 @@ def test_a_node_is_marked_once_and_a_refusal_is_shown_on_the_pod() -> None:
         site.server.handle = refuse
         site.add_pod("first", "a")
         await sleep(5)
-        (said,) = site.server.find("pods", "first", NAMESPACE)["status"]["conditions"]
+        conditions = site.server.find("pods", "first", NAMESPACE)["status"]["conditions"]
+        (said,) = (one for one in conditions if one["type"] == "PodScheduled")
         assert "shard a cannot mark the node as its own" in said["message"]
         site.server.handle = handle
         site.network.tap = lambda method, path, *_: path == NODE and asked.append(method)

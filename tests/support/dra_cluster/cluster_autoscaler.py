@@ -74,5 +74,6 @@ def _gpus(pod: Json) -> int:
 
 def _asks(pod: Json) -> bool:
     status = pod.get("status") or {}
-    is_marked = any(one.get("reason") == "Unschedulable" for one in status.get("conditions") or ())
+    said = {(one["type"], one.get("reason")) for one in status.get("conditions") or ()}
+    is_marked = ("PodScheduled", "Unschedulable") in said
     return is_marked and not pod["spec"].get("nodeName") and not status.get("nominatedNodeName")

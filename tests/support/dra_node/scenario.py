@@ -271,7 +271,8 @@ class Steps:
     def _is_pending(self, name: str, text: str) -> bool:
         pod = self.pod(name)
         assert not pod["spec"].get("nodeName"), f"{name} is bound"
-        return any(text in condition.get("message", "") for condition in pod["status"].get("conditions", ()))
+        conditions = pod["status"].get("conditions", ())
+        return any(text in one.get("message", "") for one in conditions if one["type"] == "PodScheduled")
 
     def _claim(self, prefix: str) -> Json | None:
         claims = self._mirror.items(CLAIMS, self.namespace)

@@ -6,6 +6,7 @@ from fnmatch import fnmatchcase
 
 from dra_cluster.witness import ENDED
 from dra_controlplane.client import Json
+from dra_scheduling.model.metadata.wait_reason import LAST_WAIT
 from dra_workloads.ground import PART
 from dra_workloads.kueue_objects import CLUSTER_QUEUE_MARK, LOCAL_QUEUE_MARK, POD_SET_MARK, WORKLOAD_MARK
 from dra_workloads.life import Life, Step
@@ -100,7 +101,8 @@ def _is_admitted(pod: Json, queue: str, workloads: Mapping[str, Json]) -> bool:
 def _unsaid(says: Mapping[str, str], pods: Sequence[Json]) -> Iterator[str]:
     for pattern, words in says.items():
         found = [pod["status"] for pod in pods if matches(pod, pattern) and state_of(pod) == "pending"]
-        messages = [" ".join(one.get("message", "") for one in status.get("conditions", ())) for status in found]
+        said = ([one for one in status.get("conditions", ()) if one["type"] != LAST_WAIT] for status in found)
+        messages = [" ".join(one.get("message", "") for one in some) for some in said]
         if not messages or any(words not in message for message in messages):
             yield f"{pattern} does not say '{words}'"
 

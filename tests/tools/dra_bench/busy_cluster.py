@@ -9,11 +9,15 @@ from itertools import chain, islice
 from pathlib import Path
 
 import orjson
+from msgspec.structs import replace
 
 from dra_bench.world import DEVICES, Json
 from dra_builders import manifests
 from dra_builders.gpu_worlds import GPU_CLASS, GPU_NAME, queue
 from dra_builders.worlds import manifests as world_manifests
+from dra_cases.written_pods import wait_status
+from dra_scheduling.allocation.refusals import NO_MATCH, NOT_ENOUGH
+from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason
 
 DRIVER = "gpu.nvidia.com"
 MODELS = ("NVIDIA H100 80GB HBM3", "NVIDIA A100-SXM4-80GB", "NVIDIA L40S")
@@ -27,8 +31,8 @@ SINGLES = (8, 8, 8, 7, 7, 5)
 TAINT_EVERY = 100
 REFUSED = '0/{nodes} nodes fit: on {nodes}: claim "gpu" request "gpu" (class gpu.nvidia.com): '
 EXPLAINED = {
-    "gpus-8": REFUSED + "needs 8 matching free devices (at most 3 free)",
-    "b200": REFUSED + "no device matches its selectors",
+    "gpus-8": WaitReason(cause=NOT_ENOUGH, detail="needs 8 matching free devices (at most 3 free)"),
+    "b200": WaitReason(cause=NO_MATCH, detail="no device matches its selectors", outlook=WaitOutlook.NEEDS_OTHER_NODES),
 }
 UNLIMITED = {name: {"quota": -1, "limit": -1, "overQuotaWeight": 1} for name in ("cpu", "memory")}
 CREATED = "2026-01-01T10:00:00Z"
@@ -129,9 +133,9 @@ def _waiting(nodes: int) -> Iterator[Json]:
         members = [(f"{group}-{place:05d}", "gpus-8", group) for place in range(GANG)]
         for name, template, of_group in (*members, (f"large-{ten:05d}", "gpus-8", ""), (f"b200-{ten:05d}", "b200", "")):
             made = pod(name, ten, template, group=of_group)
-            refusal = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}
-            message = EXPLAINED[template].format(nodes=nodes)
-            made["status"]["conditions"] = [refusal | {"message": message, "lastTransitionTime": CREATED}]
+            why = replace(EXPLAINED[template], nodes=nodes)
+            made["status"] |= wait_status(why, REFUSED.format(nodes=nodes) + why.detail)
+            made["status"]["conditions"][0]["lastTransitionTime"] = CREATED
             yield from with_claim(made, ())
 
 

@@ -19,7 +19,8 @@ def asking_pods(stored: Stored, books: Books) -> dict[str, dict]:
         for (_, name), pod in stored.of("Pod").items()
         if name in books.pods
         and not (books.pods[name].node or books.pods[name].is_leaving or pod["status"].get("nominatedNodeName"))
-        and any(one.get("reason") == "Unschedulable" for one in pod["status"].get("conditions", ()))
+        and ("PodScheduled", "Unschedulable")
+        in {(one["type"], one.get("reason")) for one in pod["status"].get("conditions", ())}
     }
 
 

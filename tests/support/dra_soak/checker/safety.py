@@ -223,7 +223,8 @@ def _is_reserved(claim: dict, pod: dict) -> bool:
 
 
 def _bind_failure(pod: dict) -> dict | None:
-    return next((one for one in pod.get("status", {}).get("conditions", ()) if one.get("reason") == "BindFailed"), None)
+    conditions = pod.get("status", {}).get("conditions", ())
+    return next((one for one in conditions if (one["type"], one.get("reason")) == ("PodScheduled", "BindFailed")), None)
 
 
 def _replaced_by(claim: dict) -> list[str]:
