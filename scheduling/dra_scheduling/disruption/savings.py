@@ -5,6 +5,8 @@ unknown may end at any moment, and the node could then go without its loss. So w
 
 The removal loses the longest time that one of the pods loses, at the price of the whole node. At the price of that
 pod's share, a large node would be worth the restart of a small job that has run for a week.
+
+In a merge, the savings and losses of all nodes add up. A node whose loss exceeds all that it costs joins no merge.
 """
 
 from collections.abc import Iterable, Sequence

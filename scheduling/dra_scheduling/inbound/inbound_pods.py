@@ -5,6 +5,8 @@ appear after a decision.
 
 While equal pods are being created, as many again are expected before they are seen. That ends when none has come for
 `SIBLING_SECONDS`, or they have been coming for `DRA_YIELD_SECONDS` (with devices, `LONGEST_DEVICE_BATCH`).
+
+A pod that the other scheduler has refused counts again whenever room for it comes free.
 """
 
 from collections import Counter, OrderedDict, deque

@@ -6,6 +6,10 @@ Only the offering that failed is backed off, until machines have failed in two z
 A failed launch never backs off more than its offering: that two zones are sold out says nothing of the third.
 
 A limit on replacements, in place of this back-off, would stop the good types too.
+
+Missing devices count as a failure, which the node takes back if they come later. A node that is empty while its pod
+waits resets no count. A node that refuses its pod, but stays for other pods or a cordon, counts only for missing
+devices. One that `do-not-disrupt` keeps counts all the same. One that goes for its NodePool's limits does not.
 """
 
 from collections.abc import Iterable

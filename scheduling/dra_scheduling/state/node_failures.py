@@ -11,6 +11,8 @@ or its replacement would return to the same node for ever. There are five answer
 
 `kubelet_rejections` and `failed_binds` count the failures, and say whom they concern. For `unstarted_pods`
 the cause is often the pod's own, so the node is refused only to a controller whose pod was moved from there.
+
+If devices failed, only a pod with devices ends the fourth answer. A restart of the scheduler can end it sooner.
 """
 
 from collections.abc import Callable, Iterable

@@ -1,4 +1,8 @@
-"""The search for one plan: a short one in the loop, a long one by way of the background."""
+"""The search for one plan: a short one in the loop, a long one by way of the background.
+
+If the copy fails, takes more than a minute, or twice returns an outdated result, the loop plans by itself: for
+`MOST_PLANNED_IN_LOOP` pods at a time, with their whole gangs.
+"""
 
 from collections.abc import Generator, Sequence
 from contextlib import closing

@@ -10,6 +10,8 @@ Deployment, ReplicaSet or StatefulSet was scaled down. It is spared while the lo
 grace period, and while an unknown field refuses the replacement or closes a pool that it could use. A Job's back-off, a
 scheduling gate and a new node, planned here or by an autoscaler, spare it for up to 20 minutes. A cool-down, a
 preemption delay, and the victims' minimum runtime or eviction back-off do so for up to an hour.
+
+A replacement that gives way to another scheduler's pod spares its gang for up to an hour too.
 """
 
 import math

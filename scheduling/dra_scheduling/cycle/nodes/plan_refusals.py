@@ -1,6 +1,8 @@
 """Remembers why plans refused pods, until something changes that could give another answer.
 
 One such change is that pods begin to terminate: refused pods may wait for their room and devices instead of a new node.
+
+A refused job is planned again when something relevant changes, and within five minutes of any other change.
 """
 
 from collections.abc import Mapping

@@ -6,6 +6,9 @@ the owner's PodGroup with its stages, and the admission is laid over it. Any oth
 Kueue counts a Ray group's `replicas` as written. The gang has only those that KubeRay creates: none of a suspended
 group, and at most `maxReplicas`. KubeRay's Redis cleanup pod outlives the Workload, so it is placed and charged like a
 pod outside Kueue.
+
+In a flavor with a `topologyName`, no room is held for later pod sets. A lost member's room is held for its replacement
+only if the pod has an owner.
 """
 
 from collections import Counter

@@ -3,6 +3,9 @@
 Within one priority, gangs with running members get fresh nodes first, then the oldest. The first gang gets all that it
 needs before the next gets any. A restart does not prolong a gang's holds, but ends the hour in which it gets none.
 While members wait for devices, no node is held for those without, such as a launcher.
+
+A gang asks for nodes as a whole. One that has lost a member does not wait for a launch if free room or victims can
+repair it at once. A new node that is held for another gang counts as a launch too, if the missing member would fit it.
 """
 
 from collections import Counter

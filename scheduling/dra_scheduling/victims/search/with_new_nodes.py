@@ -2,6 +2,9 @@
 
 Nobody is evicted here. The nodes are launched first, and once they are ready the job searches victims like any other.
 So a launch that fails costs nobody's work, and the victims of this file only show that the nodes will be of use.
+
+Beside victims, a gang within its quota counts only on terminating pods that end within five minutes. A wait of over 30
+minutes for such a pod counts as running work that a new node can spare.
 """
 
 from collections.abc import Iterator, Sequence
