@@ -99,6 +99,9 @@ def verdict_on(cluster: Cluster, outcome: PodCondition, other_shard: OtherShardO
     proof = unsuited_nodes(cluster, pod, frozenset(one.reason for one in own)) if is_open else None
     if proof and _says_more(found, proof, own):
         found, proof = replace(found, outlook=proof.outlook, remedy=found.remedy or proof.remedy), None
+    if proof and outcome.gang and outcome.gang.later:
+        # The figures may be about pods that the user cannot see.
+        proof = replace(proof, detail=f"{proof.detail} ({outcome.gang.with_later})")
     found = _with_notes(with_new_nodes(cluster, outcome, proof or found), outcome)
     return WaitVerdict(found, proof is not None and proof.cause == found.cause)
 
