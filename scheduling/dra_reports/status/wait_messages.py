@@ -26,6 +26,7 @@ from dra_reports.waits.verdicts import (
     OtherShardOf,
     WaitVerdict,
     in_other_shard,
+    lost_to_maintenance,
     nearest_reason,
     own_reasons,
     unserved,
@@ -141,7 +142,7 @@ def text_maker(cluster: Cluster, other_shard: OtherShardOf = no_other_shard, *, 
             one.reasons,
             own,
             # Full or reserved nodes say the same to pods of any size.
-            shape_of(cluster, one.pod)
+            (shape_of(cluster, one.pod), cluster.jobs.leaf_of(job, one.pod))
             if isinstance(one, Refused) and (one.gang is None or one.gang.is_surplus)
             else (),
             in_other_shard(cluster, one.pod, other_shard),
@@ -274,6 +275,8 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
                 _gist_of_gang(gang, first),
             )
             yield Clause([one._replace(gist=gist) for one in forms])
+            if not reasons and (closed_nodes := lost_to_maintenance(cluster, outcome)):
+                yield Clause([Form(Keep.OTHER_CAUSE, closed_nodes)])
             return
         # Which member the nodes refuse is a detail, and its name is long.
         lead = replace(gang, obstacle=replace(gang.obstacle, detail="", member="")).text()

@@ -9,6 +9,7 @@ from dra_reports.text.blocks import counted
 from dra_reports.waits.causes import BEING_SET_UP, NOT_WANTED, TOO_LARGE, terms_of
 from dra_reports.waits.phrases import NO_SUCH_DEVICE, asked_devices, models_named, on_one_node
 from dra_scheduling.allocation import refusals
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import Refusal, did_you_mean
 from dra_scheduling.basics.resources import amount_text
@@ -17,8 +18,18 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.device_criteria import Selection
 from dra_scheduling.devices.product_names import device_model
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED
+from dra_scheduling.fit.plugins.node_unschedulable import window_refusal
 from dra_scheduling.fit.rules import static_refusals
-from dra_scheduling.gangs.empty_nodes import LeastAmount, TooLarge, most_pods, pods_when_empty, too_large
+from dra_scheduling.gangs.empty_nodes import (
+    MOST_KEPT,
+    LeastAmount,
+    TooLarge,
+    demands_of,
+    most_pods,
+    pods_when_empty,
+    too_large,
+)
+from dra_scheduling.gangs.joint_requests import JointRequests, devices_for
 from dra_scheduling.gangs.topology_domains import path_of
 from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason
 from dra_scheduling.model.pods import Pod
@@ -41,12 +52,32 @@ def unsuited_nodes(cluster: Cluster, pod: Pod, reasons: frozenset[str]) -> WaitR
     if not cluster.nodes or (size := too_large(cluster, pod, reasons)) is None:
         return None
     key = size.question, asked_devices(cluster, size.member)
-    if not isinstance(found := cluster.of_empty_nodes.get(key), WaitReason):
-        found = cluster.of_empty_nodes[key] = _why(cluster, size)
-    return found
+    if key not in cluster.of_empty_nodes:
+        keep_bounded(cluster.of_empty_nodes, key, _why(cluster, size), MOST_KEPT)
+    found = cluster.of_empty_nodes[key]
+    return found if isinstance(found, WaitReason) else _lasting(TOO_LARGE, size.text())
 
 
-def _why(cluster: Cluster, size: TooLarge) -> WaitReason:
+def needed_in_maintenance(cluster: Cluster, pod: Pod, reasons: frozenset[str]) -> WaitReason | None:
+    """Return the maintenance without whose nodes a gang is too large; None if counting proves nothing."""
+    size = too_large(cluster, pod, reasons, with_maintenance=True) if cluster.maintenance.windows else None
+    closed = closed_by_maintenance(cluster, size.member) if size else ()
+    return _closed(closed, size) if size and closed else None
+
+
+def closed_by_maintenance(cluster: Cluster, pod: Pod) -> list[Refusal]:
+    """Return the refusal of each node that a maintenance closes to the pod, and that is not too small for it."""
+    planned = cluster.maintenance
+    if not (names := planned.nodes_refusing([pod], planned.now)):
+        return []
+    demands, refusals_of = demands_of(cluster, pod), static_refusals(pod)
+    states = filter(None, map(cluster.nodes.get, sorted(names)))
+    useful = (one.node for one in states if pods_when_empty(cluster, one, demands, 1) and not refusals_of(one.node))
+    return [window_refusal(planned.by_node[one.name], planned.now) for one in useful]
+
+
+def _why(cluster: Cluster, size: TooLarge) -> WaitReason | None:
+    """Return what says more than the number of pods that there is room for, if anything."""
     member, demands = size.member, size.question.demands
     refusals_of = static_refusals(member)
     refused = {name: refusals_of(state.node) for name, state in cluster.nodes.items()}
@@ -68,13 +99,19 @@ def _why(cluster: Cluster, size: TooLarge) -> WaitReason:
         found = _closed([refused[one.node.name][0] for one in closed], size)
         is_ailing = any(taint.key in _OF_CONDITIONS for one in closed for taint in one.node.spec.taints)
         return _passing(found, "have an administrator repair the nodes") if is_ailing else found
-    if not size.pods:
-        for demand in demands:
-            if (largest := max(_amount_on(cluster, one, demand) for one in chosen)) < demand.amount:
-                found = _lack(cluster, member, demand, largest)
-                is_away = not largest and any(_has_lost(cluster, one, demand) for one in chosen)
-                return _passing(found, "have an administrator check the driver on the nodes") if is_away else found
-    return _lasting(TOO_LARGE, size.text("it"))
+    return None if size.pods else _first_lack(cluster, size, chosen)
+
+
+def _first_lack(cluster: Cluster, size: TooLarge, chosen: Sequence[NodeState]) -> WaitReason | None:
+    """Return the demand that none of these nodes meets; None if they lack different things."""
+    for demand in size.question.demands:
+        if isinstance(demand, JointRequests):
+            if not any(pods_when_empty(cluster, one, (demand,), 1) for one in chosen):
+                return _unless_lost(cluster, _joint_lack(cluster, demand, chosen), chosen)
+        elif (largest := max(_amount_on(cluster, one, demand) for one in chosen)) < demand.amount:
+            found = _lack(cluster, size.member, demand, largest)
+            return found if largest else _unless_lost(cluster, found, chosen, demand.resource)
+    return None
 
 
 def _lasting(cause: str, detail: str, needs: str = "", nodes: int = 0) -> WaitReason:
@@ -86,11 +123,16 @@ def _passing(found: WaitReason, remedy: str) -> WaitReason:
     return replace(found, outlook=WaitOutlook.MAY_START, remedy=f"if that lasts, {remedy}")
 
 
-def _has_lost(cluster: Cluster, state: NodeState, demand: LeastAmount) -> bool:
+def _unless_lost(cluster: Cluster, found: WaitReason, nodes: Sequence[NodeState], resource: str = "") -> WaitReason:
+    is_away = any(_has_lost(cluster, one, resource) for one in nodes)
+    return _passing(found, "have an administrator check the driver on the nodes") if is_away else found
+
+
+def _has_lost(cluster: Cluster, state: NodeState, resource: str) -> bool:
     """Whether pods on the node use what it does not announce, as while its driver or device plugin restarts."""
     pods = cluster.placements.pods_on(state.node.name)
-    if demand.resource:
-        return any(pod_requests(one).get(demand.resource) for one in pods)
+    if resource:
+        return any(pod_requests(one).get(resource) for one in pods)
     return not any(one.width for one in cluster.pools.on_node(state.place)) and any(one.has_claims for one in pods)
 
 
@@ -136,6 +178,33 @@ def _lack(cluster: Cluster, pod: Pod, demand: LeastAmount, largest: int) -> Wait
     if demand.devices is None:
         return _lasting(NOT_SERVED, NO_SUCH_DEVICE, need)
     return _lasting(refusals.NO_MATCH, NO_SUCH_DEVICE + _near_model(cluster, demand.devices), need)
+
+
+def _joint_lack(cluster: Cluster, asked: JointRequests, chosen: Sequence[NodeState]) -> WaitReason:
+    """Return that none of the nodes which the pod selects can serve these requests."""
+    which = "no node" if len(chosen) == len(cluster.nodes) else "no node that it selects"
+    largest = max(devices_for(cluster.pools.on_node(one.place), asked) for one in chosen)
+    need = refusals.devices(asked.least, "matching")
+    has_choice = any(one[1:] for one in asked.choices)
+    need = f"at least {need}" if has_choice else need
+    if asked.attribute:
+        need += f" with {'different' if asked.is_distinct else 'one'} {asked.attribute}"
+    elif asked.choices[1:]:
+        need += " for its requests together"
+    elif has_choice:
+        need += " by any alternative"
+    if not largest and len(asked.choices) == 1:
+        what = "a matching device with that attribute" if asked.attribute else "such a device"
+        return _lasting(refusals.NO_MATCH, f"{which} has {what}", need)
+    # A request that may get a share of a device is not counted, and so the figure may be too low for several.
+    is_figure = asked.least > largest and not (asked.choices[1:] and _has_shares(cluster, chosen))
+    lack = f"more than {largest}" if is_figure else "enough of the right ones, even an empty one"
+    found = _lasting(TOO_LARGE, f"{which} has {lack}", need)
+    return replace(found, remedy="ask for fewer devices, or loosen the constraint") if asked.attribute else found
+
+
+def _has_shares(cluster: Cluster, nodes: Sequence[NodeState]) -> bool:
+    return any(pool.shareable for one in nodes for pool in cluster.pools.on_node(one.place))
 
 
 def _near_model(cluster: Cluster, selection: Selection) -> str:

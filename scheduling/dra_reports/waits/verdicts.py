@@ -3,6 +3,7 @@
 The scheduler stores it. `dra explain` asks the same function about a trial of its own.
 """
 
+from collections import Counter
 from collections.abc import Callable, Sequence
 from itertools import chain
 from typing import NamedTuple
@@ -23,7 +24,7 @@ from dra_reports.waits.causes import (
 )
 from dra_reports.waits.new_nodes import with_new_nodes
 from dra_reports.waits.phrases import WHERE_IT_MAY_RUN, asked_devices, free_text, gang_text, on_one_node
-from dra_reports.waits.unsuited_nodes import unsuited_nodes
+from dra_reports.waits.unsuited_nodes import closed_by_maintenance, needed_in_maintenance, unsuited_nodes
 from dra_scheduling.allocation import refusals
 from dra_scheduling.allocation.claims.validation import CLASS_MISSING
 from dra_scheduling.basics.pod_requests import pod_requests
@@ -96,7 +97,10 @@ def verdict_on(cluster: Cluster, outcome: PodCondition, other_shard: OtherShardO
     # A higher limit would be half a remedy, unless a new node may suit the job.
     is_mistake = found.outlook is WaitOutlook.NEEDS_CHANGE and (found.cause not in OF_LIMITS or cluster.inventory.pools)
     is_open = not (is_mistake or cluster.blocked.absence(pod))
-    proof = unsuited_nodes(cluster, pod, frozenset(one.reason for one in own)) if is_open else None
+    said = frozenset(one.reason for one in own)
+    proof = unsuited_nodes(cluster, pod, said) if is_open else None
+    if proof is None and found.cause == GANG:
+        proof = needed_in_maintenance(cluster, pod, said)
     if proof and _says_more(found, proof, own):
         found, proof = replace(found, outlook=proof.outlook, remedy=found.remedy or proof.remedy), None
     if proof and outcome.gang and outcome.gang.later:
@@ -123,6 +127,16 @@ def own_reasons(outcome: Refused) -> Sequence[FoldedReason]:
 def nearest_reason(reasons: Sequence[FoldedReason]) -> FoldedReason:
     """Return the reason of the nodes that come nearest to taking the pod."""
     return max(reasons, key=lambda one: (_may_pass(one), _NEARNESS.get(one.reason, 1), bool(one.facts.cause)))
+
+
+def lost_to_maintenance(cluster: Cluster, outcome: Refused) -> str:
+    """Return the nodes that a maintenance closes to a gang which has too little room on the others, else nothing."""
+    gang, pod = outcome.gang, outcome.pod
+    if not cluster.maintenance.windows or gang is None or gang.obstacle.kind is not ObstacleKind.ROOM:
+        return ""
+    closed = closed_by_maintenance(cluster, cluster.pod(ObjectKey(pod.key.namespace, gang.obstacle.member)) or pod)
+    most = Counter(one.message for one in closed).most_common(1)
+    return "".join(f"on {counted(nodes, 'other node')}: {text}" for text, nodes in most)
 
 
 def in_other_shard(cluster: Cluster, pod: Pod, other_shard: OtherShardOf) -> QueueInOtherShard | None:
@@ -220,7 +234,8 @@ def _by_attempt(cluster: Cluster, outcome: Refused, own: Sequence[FoldedReason])
         return WaitReason(cause=NO_NODES, detail="the cluster has no nodes", outlook=outlook, remedy=remedy)
     if gang is not None and not own[1:]:
         cause = refusals.OUT_OF_BUDGET if isinstance(outcome, OutOfBudget) else GANG
-        return WaitReason(cause=cause, detail=gang_text(gang, asked_devices(cluster, member)))
+        texts = gang_text(gang, asked_devices(cluster, member)), lost_to_maintenance(cluster, outcome)
+        return WaitReason(cause=cause, detail="; ".join(filter(None, texts)))
     is_decided = own and not isinstance(outcome, OutOfBudget)
     return _with_excess(cluster, pod, _by_nodes(cluster, member, own[1:] if gang else own)) if is_decided else _CUT
 

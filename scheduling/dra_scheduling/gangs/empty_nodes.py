@@ -5,7 +5,8 @@ is an upper bound, and a job that passes it may still never fit.
 """
 
 from collections import Counter
-from collections.abc import Callable, Container, Hashable, Iterable, Iterator
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Sequence
+from itertools import islice
 from typing import NamedTuple
 
 from dra_scheduling.allocation.claims.validation import class_selector_texts, selector_texts
@@ -15,8 +16,10 @@ from dra_scheduling.blocked.gang_shapes import Levels
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.device_criteria import Selection, selection
 from dra_scheduling.fit.rules import static_refusals
+from dra_scheduling.gangs.joint_requests import JointRequests, joint_requests, pods_served
 from dra_scheduling.gangs.topology_domains import DomainPath, named_levels, path_of
-from dra_scheduling.model.claims import EXACT_COUNT
+from dra_scheduling.jobs.job import MemberGroup
+from dra_scheduling.model.claims import EXACT_COUNT, DeviceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.state.node_state import NodeState
@@ -33,22 +36,28 @@ class LeastAmount(NamedTuple):
     devices: Selection | None = None
 
 
+Demands = tuple[LeastAmount | JointRequests, ...]
+
+
 class RoomQuestion(NamedTuple):
     """Whether one domain of these `labels` holds so many pods, on the nodes that their `terms` allow."""
 
-    demands: tuple[LeastAmount, ...]
+    demands: Demands
     labels: tuple[str, ...]
     wanted: int
     terms: Hashable
     evaluated: Hashable
+    closed: frozenset[str] = frozenset()
+    """The nodes that do not count, for a maintenance."""
 
 
 class TooLarge(NamedTuple):
-    """Empty nodes have room for at most so many `pods` like this `member`."""
+    """Empty nodes have room for at most so many `pods` like this `member`, of a job or one `subgroup`."""
 
     pods: int
     member: Pod
     question: RoomQuestion
+    subgroup: str = ""
 
     @property
     def wanted(self) -> int:
@@ -60,8 +69,9 @@ class TooLarge(NamedTuple):
         """The topology level in one domain of which they have to be, if any."""
         return "".join(self.question.labels[-1:])
 
-    def text(self, subject: str) -> str:
+    def text(self) -> str:
         """Return the sentence about a job."""
+        subject = f"subgroup {self.subgroup}" if self.subgroup else "it"
         if not self.pods:
             # Nodes outside of every domain were not counted.
             return f"no node{self.level and f' in any {self.level}'} has what {subject} needs, even an empty one"
@@ -69,37 +79,61 @@ class TooLarge(NamedTuple):
         return f"{subject} does not fit {where}: there is room for at most {self.pods} of {self.wanted} pods"
 
 
-def too_large(cluster: Cluster, pod: Pod, evaluated: Hashable = None) -> TooLarge | None:
-    """Return the proof for a pending pod, or for the minimum of its gang; None if there is none.
+def too_large(
+    cluster: Cluster, pod: Pod, evaluated: Hashable = None, *, with_maintenance: bool = False
+) -> TooLarge | None:
+    """Return the proof for a pending pod, or for the members that must start with it; None if there is none.
 
     Counts are kept. A caller who may have had more selectors `evaluated` meanwhile passes another value.
+    `with_maintenance`, nodes do not count while a maintenance closes them.
     """
-    jobs, job = cluster.jobs, cluster.jobs.job_of(pod)
-    lacking = job.root.lacking(jobs.counts(job)) if job.is_gang else 0
-    pods = list(filter(cluster.is_pending, jobs.members(job))) if lacking else [pod]
-    levels = named_levels(cluster, job.root.constraint) if lacking else None
-    labels = levels.labels[: levels.required] if isinstance(levels, Levels) else ()
-    users = Counter(key for one in pods for key in claim_keys(one).values())
-    shared = {key for key, count in users.items() if count > 1}
-    spare = max(len(pods) - max(lacking, 1), 0)
-    for (demands, terms), alike in grouped_by(pods, lambda one: shape_of(cluster, one, shared)).items():
-        if (wanted := len(alike) - spare) <= 0:
-            continue
-        question = RoomQuestion(demands, labels, wanted, terms, evaluated)
-        if not isinstance(most := cluster.of_empty_nodes.get(question), int):
-            refusals = static_refusals(alike[0])
-            most = most_pods(cluster, cluster.nodes.values(), question, lambda node: not refusals(node))  # noqa: B023
-            keep_bounded(cluster.of_empty_nodes, question, most, MOST_KEPT)
-        if most < wanted:
-            return TooLarge(most, alike[0], question)
-    return None
+    jobs, job, planned = cluster.jobs, cluster.jobs.job_of(pod), cluster.maintenance
+
+    def of_pods(pods: Sequence[Pod], lacking: int, labels: tuple[str, ...], subgroup: str = "") -> TooLarge | None:
+        users = Counter(key for one in pods for key in claim_keys(one).values())
+        shared, spare = {key for key, count in users.items() if count > 1}, max(len(pods) - lacking, 0)
+        for (demands, terms), alike in grouped_by(pods, lambda one: shape_of(cluster, one, shared)).items():
+            if (wanted := len(alike) - spare) > 0:
+                closed = frozenset(planned.nodes_refusing(alike, planned.now) if with_maintenance else ())
+                question = RoomQuestion(demands, labels, wanted, terms, evaluated, closed)
+                if (most := _kept_count(cluster, alike[0], question)) < wanted:
+                    return TooLarge(most, alike[0], question, subgroup)
+        return None
+
+    counts = jobs.counts(job) if job.is_gang else Counter[str]()
+    above = job.root.above({jobs.leaf_of(job, pod)}) if job.is_gang else ()
+    if (unit := next((one for one in above if one.lacking(counts)), None)) is None:
+        return of_pods([pod], 1, ())
+    by_leaf = grouped_by(filter(cluster.is_pending, jobs.members(job)), lambda one: jobs.leaf_of(job, one))
+
+    def of_group(group: MemberGroup) -> TooLarge | None:
+        levels = named_levels(cluster, group.constraint)
+        labels = levels.labels[: levels.required] if isinstance(levels, Levels) else ()
+        pods = [one for leaf in group.leaves() for one in by_leaf.get(leaf.name, ())]
+        if found := of_pods(pods, group.lacking(counts), labels, group.name):
+            return found
+        proofs = filter(None, (of_group(one) for one in group.children if one.lacking(counts)))
+        # So many of its subgroups may stay out.
+        return next(islice(proofs, max(len(group.children) - group.minimum, 0), None), None)
+
+    return of_group(unit)
 
 
-def shape_of(cluster: Cluster, pod: Pod, shared: Container[ObjectKey] = ()) -> tuple[tuple[LeastAmount, ...], Hashable]:
+def _kept_count(cluster: Cluster, pod: Pod, question: RoomQuestion) -> int:
+    if not isinstance(most := cluster.of_empty_nodes.get(question), int):
+        refusals, closed = static_refusals(pod), question.closed
+        most = most_pods(
+            cluster, cluster.nodes.values(), question, lambda one: not (one.name in closed or refusals(one))
+        )
+        keep_bounded(cluster.of_empty_nodes, question, most, MOST_KEPT)
+    return most
+
+
+def shape_of(cluster: Cluster, pod: Pod, shared: Container[ObjectKey] = ()) -> tuple[Demands, Hashable]:
     """Return all that the count reads of a pod: its demands, and its terms for nodes."""
     spec = pod.spec
     terms = tuple(spec.node_selector.items()), spec.affinity.node_affinity, spec.tolerations
-    return demands_of(cluster, pod, shared), terms
+    return demands_of(cluster, pod, shared) + _joint_demands(cluster, pod, shared), terms
 
 
 def may_fit_when_empty(cluster: Cluster, state: NodeState, pod: Pod) -> bool:
@@ -107,7 +141,7 @@ def may_fit_when_empty(cluster: Cluster, state: NodeState, pod: Pod) -> bool:
     return bool(pods_when_empty(cluster, state, demands_of(cluster, pod), 1))
 
 
-def pods_when_empty(cluster: Cluster, state: NodeState, demands: tuple[LeastAmount, ...], wanted: int) -> int:
+def pods_when_empty(cluster: Cluster, state: NodeState, demands: Demands, wanted: int) -> int:
     """Return how many of the `wanted` pods with these demands the node could hold."""
     return min((wanted, *(_pods_on(cluster, state, one, wanted) for one in demands)))
 
@@ -126,12 +160,26 @@ def _demands(cluster: Cluster, pod: Pod, shared: Container[ObjectKey]) -> Iterat
         if amount:
             served = classes.serving(name)
             yield LeastAmount(amount, name, selection(class_selector_texts(served)) if served else None)
-    claims = filter(None, (cluster.claims.get(key) for key in claim_keys(pod).values() if key not in shared))
-    for claim in (one for one in claims if one.status.allocation is None):
-        for one in filter(None, (request.exactly for request in claim.spec.devices.requests)):
+    for claim in _unallocated(cluster, pod, shared):
+        for one in filter(None, (request.exactly for request in claim.requests)):
             known = classes.classes.get(one.device_class_name)
             if known and one.mode == EXACT_COUNT and not one.admin_access:
                 yield LeastAmount(one.wanted, devices=selection(selector_texts(one, known)))
+
+
+def _unallocated(cluster: Cluster, pod: Pod, shared: Container[ObjectKey]) -> list[DeviceClaim]:
+    claims = (cluster.claims.get(key) for key in dict.fromkeys(claim_keys(pod).values()) if key not in shared)
+    return [one.spec.devices for one in claims if one and one.status.allocation is None]
+
+
+def _joint_demands(cluster: Cluster, pod: Pod, shared: Container[ObjectKey]) -> Demands:
+    """Return what only reports count. Decisions go by `demands_of`."""
+    if not pod.spec.resource_claims:
+        return ()
+    try:
+        return tuple(joint_requests(_unallocated(cluster, pod, shared), cluster.classes.classes))
+    except CompileError:
+        return ()
 
 
 def most_pods(
@@ -150,7 +198,9 @@ def most_pods(
     return max(found.values(), default=wanted)
 
 
-def _pods_on(cluster: Cluster, state: NodeState, demand: LeastAmount, wanted: int) -> int:
+def _pods_on(cluster: Cluster, state: NodeState, demand: LeastAmount | JointRequests, wanted: int) -> int:
+    if isinstance(demand, JointRequests):
+        return pods_served(cluster.pools.on_node(state.place), demand, wanted)
     if demand.resource in state.offered:
         return state.allocatable[demand.resource] // demand.amount
     if demand.devices is None:

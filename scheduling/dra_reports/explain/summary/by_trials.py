@@ -51,7 +51,7 @@ from dra_reports.snapshots.written_state import (
 from dra_reports.status.binding_quota import above_quota_text
 from dra_reports.status.fault_messages import faulty_nodes_text, lost_to_faults
 from dra_reports.status.group_status import PENDING
-from dra_reports.waits.causes import plain_reason
+from dra_reports.waits.causes import OF_MAINTENANCE, plain_reason
 from dra_reports.waits.phrases import ONE_POD, line_of, sentence_of
 from dra_reports.waits.verdicts import OF_LIMITS, verdict_on
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
@@ -262,7 +262,7 @@ def _with_findings(
     elif found.reasons and found.reasons[0].reason in OF_LIMITS and why.cause not in OF_LIMITS:
         cause = f"{cause}. Besides, {reasons_text(found.reasons)}"
     if closed := maintenance_cause(trial):
-        cause = closed if is_hopeless else f"{closed}. Without that room, {cause}"
+        cause = closed if is_hopeless or why.cause in OF_MAINTENANCE else f"{closed}. Without that room, {cause}"
     elif is_hopeless and (values := existing_labels(cluster, pod) or existing_values(cluster, groups)):
         cause = f"{cause}{'' if cause[-1] == '?' else '.'} {values}"
     if not found.reasons and why.cause != "NodeFaulty" and (names := lost_to_faults(cluster, pod)):

@@ -89,7 +89,7 @@ class NodeMaintenance(Rule[_Closed]):
         """Return the windows of all nodes, and the refusal of each closed one."""
         if (planned := view.maintenance) is None or not planned.windows:
             return None
-        closed = {one: _of_window(one, planned.now) for one in planned.closed_to(wanted.pod)}
+        closed = {one: window_refusal(one, planned.now) for one in planned.closed_to(wanted.pod)}
         return (planned.by_node, closed) if closed else None
 
     def filter(self, prepared: _Closed, host: Host) -> Refusal | None:
@@ -113,7 +113,8 @@ def _avoided(planned: PlannedMaintenance, pod: Pod) -> dict[MaintenanceWindow | 
     return {one: _CLOSING if one in closing else _PLANNED for one in windows}
 
 
-def _of_window(window: MaintenanceWindow, now: float) -> Refusal:
+def window_refusal(window: MaintenanceWindow, now: float) -> Refusal:
+    """Return what the nodes of a window say to a pod that they are closed to."""
     if window.start <= now:
         return refused("NodeInMaintenance", f"in maintenance {window}")
     message = f"not known to end before the maintenance at {time_of(window.start)}"
