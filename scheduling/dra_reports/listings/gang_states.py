@@ -18,6 +18,7 @@ from dra_reports.status.group_status import (
     PENDING,
     SCHEDULED,
     UNDECIDED,
+    UNSCHEDULABLE,
     group_report,
 )
 from dra_reports.text.near_names import scheduler_hint
@@ -33,6 +34,7 @@ from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.crds.podgroups import PriorityClass
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.wait_reason import stored_reason
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import scheduler_of
 
@@ -70,6 +72,13 @@ class GangState(msgspec.Struct, frozen=True, kw_only=True):
     created: str = ""
     tree: SubgroupState | None = None
     faults: tuple[FaultRecord, ...] | None = None
+    cause: str = ""
+    """Why its pods wait, if the scheduler has stored that."""
+
+    @property
+    def shown_status(self) -> str:
+        """The `status`, or the `cause` where that is only the word which autoscalers look for."""
+        return (self.status == UNSCHEDULABLE and self.cause) or self.status
 
 
 def gang_states(cluster: Cluster, waiting: Mapping[ObjectKey, PodCondition]) -> list[GangState]:
@@ -94,6 +103,7 @@ def state_of_pods(cluster: Cluster, job: Job, pending: Sequence[Pod]) -> GangSta
         owner=f"{owner.kind}/{owner.name}" if owner and owner.name else "",
         placed=len(cluster.jobs.places(job)),
         pending=len(pending),
+        cause=_cause(pending),
         created=min(pod.metadata.creation_timestamp for pod in pending),
     )
 
@@ -136,6 +146,11 @@ def _as_written(snapshot: Snapshot, state: GangState) -> GangState:
     return replace(state, status=written.reason, message=written.message)
 
 
+def _cause(pending: Sequence[Pod]) -> str:
+    stored = stored_reason(reported_pod(pending)) if pending else None
+    return stored.cause if stored else ""
+
+
 def _is_over(cluster: Cluster, job: Job) -> bool:
     """Whether only finished pods are left of a job that its manager has ended."""
     return bool(job.manager and job.fault) and all(pod.is_finished for pod in cluster.jobs.members(job))
@@ -168,6 +183,7 @@ def _of_group(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodConditi
         owner=next((f"{one.kind}/{one.name}" for one in group.metadata.owner_references), ""),
         placed=report.placed,
         pending=report.pending,
+        cause=_cause(list(filter(cluster.is_pending, jobs.members(job)))) if report.pending else "",
         created=group.metadata.creation_timestamp,
         tree=None if job.fault else _tree(job.root, pods, nodes),
         faults=tuple(fault_records(cluster, jobs.members(job))) if report.fault else None,

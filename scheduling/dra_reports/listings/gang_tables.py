@@ -21,6 +21,7 @@ def gang_record(state: GangState) -> GangRecord:
         **state.key._asdict(),
         **{name: getattr(state, name) for name in ("owner", "queue", "priority", "placed", "pending", "status")},
         "message": state.message,
+        **({} if state.shown_status == state.status else {"cause": state.cause}),
         "tree": state.tree and _subgroup_record(state.tree),
         **({} if state.faults is None else {"faults": list(state.faults)}),
     }
@@ -38,7 +39,8 @@ def gang_tables(states: Sequence[GangState]) -> tuple[Table, Table]:
         name = str(one.workload or f"{one.key.namespace}/{one.key.name}")
         minimum, topology = (_minimum(one.tree), _topology(one.tree)) if one.tree else ("", "")
         priority = "-" if one.priority is None else str(one.priority)
-        rows.append((name, one.queue, priority, minimum, str(one.placed), str(one.pending), topology, one.status))
+        status = one.shown_status
+        rows.append((name, one.queue, priority, minimum, str(one.placed), str(one.pending), topology, status))
         if one.status not in {SCHEDULED, PENDING}:
             reasons.append((name, one.message))
     return Table(headers=HEADERS, rows=tuple(rows)), Table(headers=("GANG", "REASON"), rows=tuple(reasons))

@@ -47,6 +47,7 @@ dra gangs:
     queue, priority: Its queue and its priority.
     placed, pending: How many of its pods have a node, and how many wait.
     status, message: Its state in a word, and why.
+    cause: "With the status `Unschedulable`, [why its pods wait](messages.md#why-a-pod-waits). The table shows this instead."
     tree: [The group and its subgroups., dra_reports.listings.gang_states:SubgroupState]
     faults: The faults of its members' devices.
     firstPod: For a job without a PodGroup, its first pod.

@@ -134,7 +134,7 @@ def _other_blocks(waiting: Sequence[_Listed], snapshot: CommandSnapshot) -> list
             pod,
             state.queue,
             "-" if snapshot.is_partial else str(state.priority),
-            state.status,
+            state.shown_status,
             *place,
             *_more_cells(state, now)[:2],
         )
