@@ -4,11 +4,64 @@ import pytest
 
 from dra_checkout import ROOT
 from dra_outlets.answers import answers
-from dra_outlets.inputs import UnplayableError
+from dra_outlets.disagreements import disagreements
+from dra_outlets.inputs import FAULTS, UnplayableError, files_in
+from dra_reports.status.wait_messages import Keep
+from dra_scheduling.basics.short_texts import Clause, Form
+from dra_scheduling.model.metadata.wait_reason import WaitReason
 from dra_scheduling.model.pods import Node, Pod
 
 SMALL_CLUSTER = ROOT / "tests" / "cli" / "small_cluster.yaml"
 SAMPLES = ROOT / "manifests" / "samples"
+EXAMPLES = ROOT / "docs" / "examples"
+OWN_INPUTS = {
+    "a gang and pods": [SMALL_CLUSTER],
+    "never fits": [SAMPLES / "never-fits.yaml"],
+    "a new node": [SAMPLES / "instancetypes", SAMPLES / "new-node.yaml"],
+    "a line": [EXAMPLES / "waiting-cluster.yaml"],
+    "within quota": [EXAMPLES / "quota-wait-cluster.yaml"],
+}
+
+
+def problems_of(jobs):
+    return [f"{job.job}: {one}" for job in jobs for one in disagreements(job)]
+
+
+@pytest.mark.parametrize("name", OWN_INPUTS)
+def test_all_outlets_give_one_cause(name):
+    jobs = answers(OWN_INPUTS[name]).jobs
+
+    assert jobs
+    assert problems_of(jobs) == []
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not FAULTS.is_dir(), reason="no collection of faults (DRA_FAULTS)")
+@pytest.mark.parametrize("path", files_in(FAULTS), ids=lambda path: str(path.relative_to(FAULTS)))
+def test_all_outlets_give_one_cause_for_a_known_fault(path):
+    try:
+        jobs = answers([path]).jobs
+    except UnplayableError as error:
+        # No cluster would hold such an input, or it takes too long.
+        if str(error).startswith(("refused", "too large")):
+            return
+        raise
+
+    assert problems_of(jobs) == []
+
+
+@pytest.mark.parametrize(
+    ("target", "fault", "problem"),
+    [
+        ("listings.job_summaries.stored_reason", lambda _: WaitReason(cause="OverLimit"), "dra jobs has OverLimit"),
+        ("status.wait_messages._clauses", lambda *_: [Clause([Form(Keep.ESSENTIAL, "0/1 nodes fit")])], "does not say"),
+        ("explain.summary.as_stored.written_wait", lambda _: WaitReason(cause="NoNodes"), "the administrator's start"),
+    ],
+)
+def test_the_judge_finds_a_planted_fault(monkeypatch, target, fault, problem):
+    monkeypatch.setattr(f"dra_reports.{target}", fault)
+
+    assert any(problem in one for one in problems_of(answers(OWN_INPUTS["never fits"]).jobs))
 
 
 def test_every_outlet_says_what_a_pod_lacks():

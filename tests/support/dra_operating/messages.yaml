@@ -57,7 +57,7 @@ intros:
 waits:
   Something is not ready yet:
     - reasons: [Nominated, WaitingForVictims]
-      says: ["waits for NodeClaim", "waiting for the eviction of", "to be detached"]
+      says: ["waits for NodeClaim", "waiting for the eviction of", "waiting for terminating pods", "to be detached"]
       text: Wait. The scheduler has found room, and the pod starts once the new node is ready or the victims have terminated.
     - reasons: [SchedulingGated]
       says: ["waiting for scheduling gates"]
@@ -88,7 +88,7 @@ waits:
       text: Run `dra doctor`.
   Its gang or queue holds it back:
     - reasons: [PodGroupNotCreated]
-      says: ["check that the role podgroups runs"]
+      says: ["PodGroup … does not exist", "check that the role podgroups runs"]
       text: It needs the scheduler's `DRA_SCHEDULER_NAME`. Read the owner's Events.
     - reasons: [QueuePaused]
       says: ["is paused by its stopPolicy"]

@@ -13,6 +13,9 @@ from dra_outlets.users import editor_of
 from dra_reports.text.problems import InputProblem
 from dra_scheduling.jobs.job import JobKey
 
+OF_WAITS = frozenset({"FailedScheduling", "Nominated"})
+"""The reasons of the Events that say why a pod waits."""
+
 
 class Said(NamedTuple):
     reason: str
@@ -28,10 +31,12 @@ class JobAnswers(NamedTuple):
     condition: Said | None
     """Its `PodScheduled`."""
     event: Said | None
-    """The last one about the pod."""
+    """The last one about the pod's wait."""
     administrator: Shown
     user: Shown
     """One with the role `edit` in the pod's namespace."""
+    has_running_pods: bool
+    """Whether the job has any, or the workload of which it is a replica."""
 
 
 class Answers(NamedTuple):
@@ -52,13 +57,13 @@ def answers(
         return Answers(found, played, given.manifests.problems)
     administrator = Reader(server, played.now, "default")
     user_of = cache(lambda namespace: Reader(server, played.now, namespace, editor_of(namespace)))
-    last_events = {one["involvedObject"]["uid"]: one for one in played.events}
+    last_events = {one["involvedObject"]["uid"]: one for one in played.events if one["reason"] in OF_WAITS}
     for job, (pod, *_) in administrator.waiting():
         stored = server.objects("pods")[pod.key]
         conditions = {one["type"]: one for one in stored.get("status", {}).get("conditions", ())}
         written = _said(conditions.get("PodScheduled")), _said(last_events.get(pod.metadata.uid))
         shown = administrator.about(pod.key), user_of(pod.key.namespace).about(pod.key)
-        found.append(JobAnswers(job.key, stored, *written, *shown))
+        found.append(JobAnswers(job.key, stored, *written, *shown, administrator.has_running_pods(job)))
     return Answers(found, played, given.manifests.problems)
 
 

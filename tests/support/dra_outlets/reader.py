@@ -77,6 +77,10 @@ class Reader:
             for key, job in sorted(summaries.waiting.items())
         ]
 
+    def has_running_pods(self, job: JobSummary) -> bool:
+        """Whether the job's row in `dra jobs` has pods that are placed."""
+        return any(one.placed for one in job_summaries(self._jobs).by_key.values() if one.row == job.row)
+
     def about(self, pod: ObjectKey) -> Shown:
         """Return what is shown about a pod and its job."""
         summaries = job_summaries(self._jobs)
