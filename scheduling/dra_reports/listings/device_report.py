@@ -147,6 +147,7 @@ class DeviceTracker:
         self._report: DeviceReport | None = None
         for claim in self._cluster.claims.values():
             self._note_claim(None, claim)
+        self._in_maintenance: set[str] = set()
         snapshot.watchers.append(self._note)
         self._cluster.jobs.watchers.append(self._note_pods)
         self._cluster.holds.watchers.append(self._note_hold)
@@ -158,6 +159,11 @@ class DeviceTracker:
 
     def report(self) -> DeviceReport:
         """Return the devices as they are now."""
+        # A maintenance begins and ends without any change of an object.
+        closed = set(filter(self._cluster.is_closed, self._cluster.maintenance.by_node))
+        if closed != self._in_maintenance:
+            self._stale_nodes.update(closed ^ self._in_maintenance)
+            self._in_maintenance, self._report = closed, None
         if self._report is None:
             book = self._cluster.charges.book()
             if self._has_queues != (book is not None):
@@ -261,7 +267,8 @@ class DeviceTracker:
             entries = device_census.counted_once(cluster, state, entries)
             for hold in cluster.holds.on(name):
                 entries = [_reserved(one) if one.free and is_reserved_by(hold, one) else one for one in entries]
-            if closed := device_census.closed_state(state.node, cluster.faults.nodes):
+            closed = device_census.closed_state(state.node, cluster.faults.nodes)
+            if closed := closed or (device_census.CORDONED if name in self._in_maintenance else ""):
                 entries = [device_census.on_closed_node(one, closed) for one in entries]
             elif state.node.is_being_set_up:
                 entries = [_reserved(one) if one.free else one for one in entries]

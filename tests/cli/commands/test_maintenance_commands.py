@@ -8,10 +8,12 @@ import pytest
 from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_builders.timed_worlds import HOUR, maintenance, timed
 from dra_cases.command import as_list, dra, findings
-from dra_cases.gpu_clusters import objects
+from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.stuck_jobs import sound_job
+from dra_cases.web_sites import site_of_objects
 from dra_cli.commands.doctor.run import CHECKS
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_reports.listings.device_report import device_report
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.metadata.run_limit import RUN_LIMIT
 from dra_scheduling.state.maintenance_window import MAINTENANCE_AT, MAINTENANCE_UNTIL
@@ -195,3 +197,15 @@ def test_simulate_and_the_forecast_agree_on_the_longest_run_time(minutes, starts
     simulated = dra("simulate", "-", "--fail-on-pending", "--now", time_of(minute), text=text)
 
     assert (job["expectedStart"] == time_of(minute), simulated.code) == (starts, 0 if starts else 1)
+
+
+def test_the_idle_gpus_of_a_node_are_not_free_during_its_maintenance():
+    world = {"nodes": {"n": maintenance(2, 3) | {"gpus": 4}}}
+    snapshot = site_of_objects(objects_of(world), "--now", time_of(NOW)).snapshot
+
+    def counts_after(hours):
+        snapshot.now = time_of(NOW + hours * HOUR)
+        (counts,) = device_report(snapshot).models.values()
+        return counts.free, counts.cordoned
+
+    assert [counts_after(hours) for hours in (1, 2.5, 4)] == [(4, 0), (0, 4), (4, 0)]
