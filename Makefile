@@ -2,6 +2,7 @@
 # Some libraries have no wheels for a Python that is newer than that of .python-version.
 PINNED := $(shell cat .python-version)
 PYTHON ?= $(shell python$(PINNED) -c "" 2>/dev/null && echo python$(PINNED) || echo python3)
+is_pinned = $(1) -V 2>/dev/null | grep -qF " $(PINNED)."
 VENV ?= .venv
 # Benchmarks run on the image's Python, whichever the tests have.
 BENCH_VENV ?= .venv-bench
@@ -33,9 +34,11 @@ sync: $(SYNCED) ## install .venv from the lock file
 $(SYNCED): PINS = $(PY) -m pip install --disable-pip-version-check --require-hashes -r requirements.lock
 $(DEMO_SYNCED): PINS = $(TOOLS) $(PY) -m dra_demo.environment
 $(SYNCED) $(DEMO_SYNCED): requirements.lock pyproject.toml .python-version scheduling/dra_scheduling/__init__.py
-	@$(PYTHON) -c 'import sys; sys.exit(not sys.version.startswith("$(PINNED).") and "Python $(PINNED) is needed; name one by PYTHON=...")'
+	@test "$(origin PYTHON)" = file || $(call is_pinned,$(PYTHON)) || { echo "Python $(PINNED) is needed, which PYTHON=$(PYTHON) is not" >&2; exit 1; }
 	@echo "environment: installing $(VENV) from requirements.lock (a minute or two the first time)"
-	@$(PY) -V 2>/dev/null | grep -qF " $(PINNED)." || $(PYTHON) -m venv --clear $(VENV)
+	@if $(call is_pinned,$(PY)); then :; elif $(call is_pinned,$(PYTHON)); then $(PYTHON) -m venv --clear $(VENV); else \
+		echo "environment: no Python $(PINNED) is on PATH, so taking that of conda-forge (or name one by PYTHON=...)" && \
+		python=$$($(TOOLS) $(PYTHON) -m dra_tools python$(PINNED)) && "$$python" -m venv --clear $(VENV); fi
 	@$(PY) -m pip --version >/dev/null 2>&1 || $(PY) -m ensurepip
 	@rm -f $@
 	@{ $(PINS) && \

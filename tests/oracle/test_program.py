@@ -3,7 +3,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from dra_controlplane.go_build import cache_root
+from dra_controlplane.cache import cache_root
 from dra_oracle.build import SOURCE, OracleError, build_program
 from dra_oracle.building import claim, device, held, piece, request, wish, world
 from dra_oracle.kubernetes import Kubernetes

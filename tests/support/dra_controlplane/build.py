@@ -13,9 +13,10 @@ import sys
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from dra_controlplane.cache import cache_root
 from dra_controlplane.conda import NotInstalledError, install_package, programs_of
 from dra_controlplane.errors import ControlPlaneError
-from dra_controlplane.go_build import GoProgram, build_missing, cache_root, is_program, pinned_version
+from dra_controlplane.go_build import GoProgram, build_missing, is_program, pinned_version
 
 DEFAULT_VERSION = "1.37"
 RELEASED_VERSION = "1.34"

@@ -5,8 +5,8 @@ import shutil
 import subprocess
 from pathlib import Path
 
+from dra_controlplane.cache import cache_root
 from dra_controlplane.errors import ControlPlaneError
-from dra_controlplane.go_build import cache_root
 
 
 class NotInstalledError(ControlPlaneError):

@@ -15,6 +15,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+from dra_controlplane.cache import cache_root
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.process import guarded
 from dra_controlplane.toolchain import find_or_install_go
@@ -52,12 +53,6 @@ class GoProgram:
 def is_program(path: Path) -> bool:
     """Whether a file can be run. A crash of the machine may leave an empty one."""
     return os.access(path, os.X_OK) and path.stat().st_size > 0
-
-
-def cache_root() -> Path:
-    """The folder for everything that is built once."""
-    base = os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
-    return Path(base) / "dra-scheduler"
 
 
 def source_digest(folder: Path) -> str:

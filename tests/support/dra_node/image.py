@@ -16,8 +16,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
+from dra_controlplane.cache import cache_root
 from dra_controlplane.conda import install_package
-from dra_controlplane.go_build import BuildError, cache_root, only_one_builder, run_build_step
+from dra_controlplane.go_build import BuildError, only_one_builder, run_build_step
 from dra_controlplane.installation import ROOT
 from dra_node.programs import require_tools, say, unpack_debian_packages
 from dra_node.supervisor import FILES

@@ -13,8 +13,9 @@ from dataclasses import replace
 from pathlib import Path
 
 from dra_controlplane.build import VERSION_STAMP
+from dra_controlplane.cache import cache_root
 from dra_controlplane.errors import ControlPlaneError
-from dra_controlplane.go_build import GoProgram, build_missing, cache_root, source_digest
+from dra_controlplane.go_build import GoProgram, build_missing, source_digest
 
 SOURCES = Path(__file__).parents[2] / "e2e/go"
 KUBERNETES = "v1.37.2"

@@ -4,8 +4,9 @@ import sys
 from pathlib import Path
 
 from dra_controlplane.build import KUBERNETES, VERSION_STAMP
+from dra_controlplane.cache import cache_root
 from dra_controlplane.errors import ControlPlaneError
-from dra_controlplane.go_build import BuildError, GoProgram, build_missing, cache_root, pinned_version, source_digest
+from dra_controlplane.go_build import BuildError, GoProgram, build_missing, pinned_version, source_digest
 from dra_upstream.build import UPSTREAM_MODULE
 
 SOURCE = Path(__file__).parents[2] / "oracle/go"

@@ -1,1 +1,1 @@
-"""Programs of other projects that tests run: Helm, kubectl, kustomize and a second Python."""
+"""Programs of other projects that make and the tests run, such as Helm, kubectl and Python."""

@@ -1,4 +1,7 @@
-"""Finds a program on PATH, or installs it from conda-forge into the project's cache."""
+"""Finds a program on PATH, or installs it from conda-forge into the project's cache.
+
+make fetches the project's Python with this, so it and its imports need no packages, and also run on an older `python3`.
+"""
 
 import re
 import shutil
@@ -13,6 +16,7 @@ PACKAGES = {
     "helm": "kubernetes-helm=4.2",
     "kubectl": "kubernetes-client=1.34",
     "kustomize": "kustomize=5",
+    "python3.14": "python=3.14",
     "python3.15": "python=3.15",
     "syft": "syft=1",
     "uv": "uv=0.12",
@@ -22,6 +26,7 @@ OLDEST = {
     "helm": ("version --short", (4, 0)),
     "kubectl": ("version --client", (1, 32)),
     "kustomize": ("version", (5, 0)),
+    "python3.14": ("--version", (3, 14)),
     "python3.15": ("--version", (3, 15)),
     "syft": ("--version", (1, 0)),
     "uv": ("--version", (0, 12)),

@@ -11,7 +11,7 @@ import tarfile
 import tomllib
 from pathlib import Path
 
-from dra_controlplane.go_build import cache_root
+from dra_controlplane.cache import cache_root
 from dra_controlplane.installation import ROOT
 
 

@@ -5,15 +5,8 @@ import tempfile
 from pathlib import Path
 
 from dra_controlplane.build import KUBERNETES, VERSION_STAMP
-from dra_controlplane.go_build import (
-    GoProgram,
-    Say,
-    build_missing,
-    cache_root,
-    download_sources,
-    pinned_version,
-    source_digest,
-)
+from dra_controlplane.cache import cache_root
+from dra_controlplane.go_build import GoProgram, Say, build_missing, download_sources, pinned_version, source_digest
 from dra_upstream.patches import patched_sources
 
 UPSTREAM_MODULE = Path(__file__).parents[2] / "upstream/go"

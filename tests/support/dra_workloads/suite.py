@@ -8,8 +8,9 @@ import sys
 from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
 
+from dra_controlplane.cache import cache_root
 from dra_controlplane.errors import ControlPlaneError
-from dra_controlplane.go_build import GoProgram, Say, build_missing, cache_root, download_sources, source_digest
+from dra_controlplane.go_build import GoProgram, Say, build_missing, download_sources, source_digest
 from dra_tools.programs import MissingProgramError, find
 from dra_workloads.isolation import UNSHARE, check_allowed
 

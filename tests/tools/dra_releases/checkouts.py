@@ -6,7 +6,8 @@ import pytest
 
 from dra_checkout import ROOT, git
 from dra_checkout.other_commits import unpacked
-from dra_controlplane.go_build import cache_root, only_one_builder
+from dra_controlplane.cache import cache_root
+from dra_controlplane.go_build import only_one_builder
 
 
 def tree_of(commit: str) -> Path:

@@ -6,8 +6,8 @@ It imports only the standard library, so that it can speak before the environmen
 from contextlib import suppress
 
 from dra_controlplane import build as control_plane
+from dra_controlplane.cache import cache_root
 from dra_controlplane.errors import ControlPlaneError
-from dra_controlplane.go_build import cache_root
 from dra_oracle import build as oracle
 
 
