@@ -3,11 +3,11 @@
 import json
 
 import pytest
-from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_cases.written_pods import with_wait
 from dra_reports.explain.explain_pod import explain_with_supply
 from dra_reports.explain.shared_cache import ExplainCache
 from dra_reports.explain.summary.by_trials import wait_summary
@@ -17,7 +17,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.recording.file_format import header_line, read_header
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, RECLAIM
-from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.idle_waits import IdleWait
 from dra_scheduling.victims.search.victim_search import VictimSearch
 from dra_scheduling.victims.settings import EvictionSettings
@@ -76,9 +76,9 @@ def test_a_move_that_becomes_a_reclaim_spares_a_costly_victim_too(hours, size, r
 def test_the_condition_names_the_end_of_the_delay_which_becomes_the_expected_start():
     world = world_of()
     [refused] = [one for decisions in world.run() for one in decisions.conditions]
-    written = PodCondition("PodScheduled", "False", message=wait_text(world.cluster, refused).message)
+    written = wait_text(world.cluster, refused)
     assert DELAYED in written.message
-    world.put(replace(refused.pod, status=replace(refused.pod.status, conditions=(written,))))
+    world.put(with_wait(refused.pod, written))
     assert [one.expected_start for one in find_positions(world.cluster, NOW, -1).places.values()] == [END]
 
 
