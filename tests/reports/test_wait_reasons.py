@@ -203,7 +203,8 @@ def test_waiting_may_help_while_a_node_pool_is_at_its_limit():
     found = before_a_launch(pool, instance_type(cpu=8), node("n", allocatable={"cpu": "4"}), *pods)
 
     assert (found.cause, found.needs, found.detail) == ("TooLarge", "6 cpu on one node", "no node has more than 4")
-    assert (found.outlook, found.remedy) == (MAY_START, "have an administrator raise the limits of the NodePool")
+    assert found.outlook is MAY_START
+    assert found.remedy == "if a type of the NodePool would suit it, have an administrator raise the limits"
     assert found.no_new_node == "NodePool small: its limits are reached"
 
 

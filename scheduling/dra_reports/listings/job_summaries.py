@@ -228,10 +228,7 @@ class JobSummaries:
             names = [one.name for one in claim.status.reserved_for] + [
                 one.name for one in claim.metadata.owner_references
             ]
-            jobs = set(filter(None, (self.of_pod.get(ObjectKey(key.namespace, one)) for one in names)))
-            self._uncounted |= jobs
-            # Why a job waits is worded from its claims.
-            self._stale_jobs.update(filter(self.waiting.__contains__, jobs))
+            self._uncounted.update(filter(None, (self.of_pod.get(ObjectKey(key.namespace, one)) for one in names)))
             if not names:
                 # A claim that pods name has no owner, and knows its pods only once they are placed.
                 self._loose_claims.add(key)

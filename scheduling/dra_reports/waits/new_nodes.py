@@ -28,7 +28,8 @@ _LASTING = {
     "NoNodePool": "",
 }
 """The refusals of a plan that stay until somebody acts, with their remedies. A limit or a failed launch may pass."""
-_HIGHER_LIMITS = "have an administrator raise the limits of the NodePool"
+_HIGHER_LIMITS = "if a type of the NodePool would suit it, have an administrator raise the limits"
+"""A plan stops at the limits of a full NodePool, and may not have looked at its types."""
 
 
 def refused_plan(outcome: Refused) -> tuple[RefusalRemark | None, Sequence[FoldedReason]]:

@@ -66,7 +66,7 @@ def test_a_page_has_the_values_of_dra_explain(name):
 
 
 def test_a_limit_does_not_hide_that_no_new_node_would_have_the_device():
-    text = part(example(), "/pods/speech/legacy-asr", "why")
+    text = part(example(), "/pods/speech/legacy-asr", "why").partition("What the scheduler wrote")[0]
 
     assert "needs 1 NVIDIA V100; no node has such a device" in text
     assert "No new node NodePool b200: no device matches" in text

@@ -287,15 +287,17 @@ def test_the_jobs_after_any_changes_are_those_of_a_fresh_look(example, seed):
         assert set(job_summaries(site.snapshot).queues) == set(job_summaries(fresh.snapshot).queues)
 
 
-def test_why_a_job_waits_is_worded_again_when_a_claim_without_an_owner_comes(example):
-    site, key = copy_of(example), ObjectKey("speech", "legacy-asr-gpu")
+def test_a_waiting_job_is_counted_again_when_a_claim_without_an_owner_comes(example):
+    site, key, job = copy_of(example), ObjectKey("speech", "legacy-asr-gpu"), JobKey("speech", "legacy-asr", "Pod")
     claim = site.snapshot.by_key(ResourceClaim)[key]
     site.snapshot.change(ResourceClaim, key, None)
-    assert "needs 1 NVIDIA V100" not in site.get("/jobs").html
+    site.snapshot.change(ResourceClaimTemplate, ObjectKey("speech", "legacy-asr"), None)
+    assert job not in job_summaries(site.snapshot).device_totals()
+    assert "needs 1 NVIDIA V100" in site.get("/jobs").html
 
     site.snapshot.add([replace(claim, metadata=replace(claim.metadata, owner_references=()))])
 
-    assert "needs 1 NVIDIA V100" in site.get("/jobs").html
+    assert job in job_summaries(site.snapshot).device_totals()
 
 
 def test_a_waiting_job_is_counted_again_when_its_template_changes(example):
