@@ -16,7 +16,7 @@ from dra_scheduling.queues.queue_tree import INVALID_QUEUE, NO_QUEUE
 from dra_scheduling.state.node_failures import BINDS_KEEP_FAILING, REJECTS_PODS
 
 BEING_BOUND, TOO_LARGE, NO_NODES, GANG = "BeingBound", "TooLarge", "NoNodes", "GangDoesNotFit"
-INSUFFICIENT, UNDECIDED, BEING_SET_UP = "InsufficientResource", "Pending", "NodeBeingSetUp"
+INSUFFICIENT, UNDECIDED, BEING_SET_UP, FAULTY = "InsufficientResource", "Pending", "NodeBeingSetUp", "NodeFaulty"
 NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch")
 """Of the nodes that the pod itself rules out."""
 OF_DEVICES = (refusals.NOT_ENOUGH, refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL)
@@ -105,7 +105,7 @@ _TERMS = {
     "NodeSelectorMismatch": _of_nodes("No node matches its selector", "correct or remove the nodeSelector"),
     "NodeAffinityMismatch": _of_nodes("No node matches its affinity", "correct or remove the required node affinity"),
     "UntoleratedTaint": _of_nodes("The nodes are tainted", "tolerate the taint, or have it removed"),
-    "NodeFaulty": _of_nodes("The nodes are faulty", "have an administrator repair the nodes"),
+    FAULTY: _of_nodes("The nodes are faulty", "have an administrator repair the nodes"),
     "NodeUnschedulable": _of_nodes("The nodes are cordoned", "have an administrator uncordon the nodes"),
     "HostPortTaken": _of_nodes("Its host port is taken", "use another port, or a Service"),
     "TopologyLabelMissing": _of_nodes("The nodes lack a topology label", "correct the key, or have the nodes labelled"),

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from dra_reports.text.blocks import counted
-from dra_reports.waits.causes import BEING_SET_UP, NOT_WANTED, TOO_LARGE, terms_of
+from dra_reports.waits.causes import BEING_SET_UP, FAULTY, NOT_WANTED, TOO_LARGE, terms_of
 from dra_reports.waits.phrases import NO_SUCH_DEVICE, asked_devices, models_named, on_one_node
 from dra_scheduling.allocation import refusals
 from dra_scheduling.basics.mappings import keep_bounded
@@ -32,7 +32,8 @@ from dra_scheduling.gangs.empty_nodes import (
 from dra_scheduling.gangs.joint_requests import JointRequests, devices_for
 from dra_scheduling.gangs.topology_domains import path_of
 from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.node_faults import mark_text
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.node_state import NodeState
 
 SIMILAR = 0.6
@@ -96,7 +97,7 @@ def _why(cluster: Cluster, size: TooLarge) -> WaitReason | None:
     # A node that is cordoned, tainted or faulty is the cause only if the job would fit with it.
     if most_pods(cluster, chosen, size.question) >= size.wanted:
         closed = [one for one in chosen if refused[one.node.name] and pods_when_empty(cluster, one, demands, 1)]
-        found = _closed([refused[one.node.name][0] for one in closed], size)
+        found = _closed([_why_closed(cluster, one.node, member, refused[one.node.name][0]) for one in closed], size)
         is_ailing = any(taint.key in _OF_CONDITIONS for one in closed for taint in one.node.spec.taints)
         return _passing(found, "have an administrator repair the nodes") if is_ailing else found
     return None if size.pods else _first_lack(cluster, size, chosen)
@@ -134,6 +135,14 @@ def _has_lost(cluster: Cluster, state: NodeState, resource: str) -> bool:
     if resource:
         return any(pod_requests(one).get(resource) for one in pods)
     return not any(one.width for one in cluster.pools.on_node(state.place)) and any(one.has_claims for one in pods)
+
+
+def _why_closed(cluster: Cluster, node: Node, pod: Pod, refusal: Refusal) -> Refusal:
+    """Return the refusal, or the fault behind it. Nobody is to be told to tolerate the taint of a fault."""
+    marks = cluster.faults.nodes.get(node.name)
+    if marks and not static_refusals(pod)(cluster.faults.marks.repaired(node)):
+        return replace(refusal, reason=FAULTY, message=f"faulty by the {mark_text(marks[0])}")
+    return refusal
 
 
 def _closed(found: Sequence[Refusal], size: TooLarge) -> WaitReason:

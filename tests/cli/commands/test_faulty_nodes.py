@@ -42,7 +42,8 @@ def said(words, objects):
 def test_explain_names_the_fault_and_never_advises_to_tolerate_it(mark):
     text = said("explain pod p0", cluster(mark))
 
-    assert f"; node n1 is faulty by the {mark} Quota: within it; node n1 is faulty by the {mark} (" in text
+    assert f"Why: on 1 node: faulty by the {mark}; even empty, the others have room for at most 1 of 2 pods" in text
+    assert f". Faulty: n1 Quota: within it; node n1 is faulty by the {mark} (" in text
     assert "Would help: repair node n1 " in text
     assert "tolerate" not in text
 

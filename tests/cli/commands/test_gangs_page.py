@@ -39,7 +39,9 @@ def test_the_job_goes_to_one_rack() -> None:
 
 
 def test_the_job_waits_with_the_message_on_the_page() -> None:
-    table = dra("simulate", "-", "-o", "table", text=cluster([2, 3], *yaml.safe_load_all(TRAINING))).out
+    busy = manifests({"pods": {"busy": {"asks": {GPU_NAME: 1}, "runs": {"r1": 2, "r2": 1}}}})
+
+    table = dra("simulate", "-", "-o", "table", text=cluster([4, 4], *busy, *yaml.safe_load_all(TRAINING))).out
 
     assert f"default/training-0 (+3)   {' '.join(MESSAGE.split())}; " in table
     assert "0 of 4 pods placed" in table

@@ -10,7 +10,7 @@ from dra_reports.listings.job_summaries import job_summaries
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.wire import read
 
-WORDS = ("--now", time_of(NOW), "--gpu", "a,gpu.nvidia.com", "--eviction", "off")
+WORDS = ("--now", time_of(NOW), "--gpu", "a,gpu.nvidia.com", "--eviction", "off", "--fault-taints", "example.com/xid")
 PLAIN = {"plain": {"count": 3}}
 """Most nodes have no devices, so theirs is the most frequent refusal."""
 TAINTED = {"taints": ["team=x:NoSchedule"]}
@@ -60,6 +60,10 @@ CASES = {
     "a taint beside its resource": (
         world({"n": SERVED | TAINTED}, BY_PLUGIN),
         ("UntoleratedTaint", "bad", "on 1 node: "),
+    ),
+    "a taint that marks a fault": (
+        world({"n": {"gpus": 4, "taints": ["example.com/xid:NoSchedule"]}}, {"gpus": 1}),
+        ("NodeFaulty", "bad", "on 1 node: faulty by the taint example.com/xid"),
     ),
     "no such resource, and a taint": (
         world({"n": TAINTED}, {"asks": {"a.com/cards": 1}}),

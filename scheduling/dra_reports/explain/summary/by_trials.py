@@ -51,7 +51,7 @@ from dra_reports.snapshots.written_state import (
 from dra_reports.status.binding_quota import above_quota_text
 from dra_reports.status.fault_messages import faulty_nodes_text, lost_to_faults
 from dra_reports.status.group_status import PENDING
-from dra_reports.waits.causes import OF_MAINTENANCE, plain_reason
+from dra_reports.waits.causes import FAULTY, OF_MAINTENANCE, plain_reason
 from dra_reports.waits.phrases import ONE_POD, line_of, sentence_of
 from dra_reports.waits.verdicts import OF_LIMITS, verdict_on
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
@@ -253,7 +253,7 @@ def _with_findings(
         and (near := near_queue(cluster, mistake.queue))
     ):
         return f"{cause}, but {near} does"
-    if 0 < why.nodes < len(cluster.nodes) and (node := nearest_node(groups, why.cause)):
+    if why.cause != FAULTY and 0 < why.nodes < len(cluster.nodes) and (node := nearest_node(groups, why.cause)):
         cause = f"{cause}. The nearest node is {node}"
     is_open = is_hopeless and why.outlook is not WaitOutlook.NEEDS_OTHER_NODES
     if is_open and (lasting := verdict_on(cluster, as_refused(cluster, pod, groups)).reason).cause != why.cause:
@@ -265,8 +265,9 @@ def _with_findings(
         cause = closed if is_hopeless or why.cause in OF_MAINTENANCE else f"{closed}. Without that room, {cause}"
     elif is_hopeless and (values := existing_labels(cluster, pod) or existing_values(cluster, groups)):
         cause = f"{cause}{'' if cause[-1] == '?' else '.'} {values}"
-    if not found.reasons and why.cause != "NodeFaulty" and (names := lost_to_faults(cluster, pod)):
-        cause = f"{cause}; {faulty_nodes_text(cluster, names)}"
+    if not found.reasons and (names := lost_to_faults(cluster, pod)):
+        is_told = why.cause == FAULTY
+        cause += f". Faulty: {in_short(names, SHOWN)}" if is_told else f"; {faulty_nodes_text(cluster, names)}"
     return cause
 
 
