@@ -312,8 +312,10 @@ def _of_count(cluster: Cluster, outcome: Refused, reason: WaitReason, own: Seque
     of_nodes = [one for one in own[bool(outcome.gang) :] if one.nodes and one.reason != NODE_RESERVED]
     is_said = bool(of_nodes) and len(of_nodes) == len(own) - bool(outcome.gang)
     if is_said:
-        yield from _causes(cluster, outcome, own)
         nearest = nearest_reason(of_nodes)
+        # The count's line about some nodes stands for what these have said.
+        counted = reason.cause if reason.nodes and nearest.reason != reason.cause else ""
+        yield from _causes(cluster, outcome, [one for one in own if one.reason != counted])
         if reason.cause == TOO_LARGE and reason.needs and nearest.facts.wanted:
             yield Clause([Form(Keep.ESSENTIAL, reason.detail)])
         elif nearest.reason != reason.cause or not (reason.nodes or reason.cause in (*NOT_WANTED, refusals.NO_MATCH)):

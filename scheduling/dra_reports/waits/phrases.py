@@ -29,14 +29,19 @@ def devices_text(count: int, device_class: str, selectors: str) -> str:
     return f"{refusals.devices(count, *(['matching'] if selectors else []))} of class {device_class}"
 
 
-def asked_devices(cluster: Cluster, pod: Pod, count: int = 0) -> str:
-    """Return `devices_text` for the pod's only request of so many devices, or for its only request of any."""
+def asked_devices(cluster: Cluster, pod: Pod, count: int = 0, subject: str = "") -> str:
+    """Return `devices_text` for the pod's only request of so many devices, or for its only request of any.
+
+    Among several, the `subject` of a refusal picks one by its resource or class.
+    """
     claims = filter(None, map(cluster.claims.get, claim_keys(pod).values()))
-    asked = [(amount, f"{amount} {name}") for name, amount in pod_requests(pod).items() if "/" in name]
+    asked = [(amount, name, f"{amount} {name}") for name, amount in pod_requests(pod).items() if "/" in name]
     for one in (request.exactly for claim in claims for request in claim.spec.devices.requests):
         selectors = " ".join(each.cel.expression for each in one.selectors if each.cel) if one else ""
-        asked.append((one.wanted, devices_text(one.wanted, one.device_class_name, selectors)) if one else (0, ""))
-    texts = [text for wanted, text in asked if count in {0, wanted}]
+        name = one.device_class_name if one else ""
+        asked.append((one.wanted, name, devices_text(one.wanted, name, selectors)) if one else (0, "", ""))
+    found = [(name, text) for wanted, name, text in asked if count in {0, wanted}]
+    texts = [text for name, text in found if len(found) == 1 or (subject and name == subject)]
     return texts[0] if len(texts) == 1 else ""
 
 

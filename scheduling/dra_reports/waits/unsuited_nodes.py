@@ -93,6 +93,11 @@ def _why(cluster: Cluster, size: TooLarge) -> WaitReason | None:
         if not chosen:
             return _lasting(LABEL_MISSING, f"no node that it selects has the label {' and '.join(labels)}")
     if coming := [one for one in chosen if one.node.is_being_set_up]:
+        lack = _first_lack(cluster, size, chosen) if not size.pods and any(map(_names_model, demands)) else None
+        if lack and lack.cause == refusals.NO_MATCH:
+            # Nothing says that the new nodes are of that model.
+            detail = f"{NO_SUCH_DEVICE} yet ({counted(len(coming), 'node')} being set up)"
+            return WaitReason(cause=lack.cause, needs=lack.needs, detail=detail)
         return WaitReason(cause=BEING_SET_UP, detail=refused[coming[0].node.name][0].message, nodes=len(coming))
     # A node that is cordoned, tainted or faulty is the cause only if the job would fit with it.
     if most_pods(cluster, chosen, size.question) >= size.wanted:
@@ -101,6 +106,11 @@ def _why(cluster: Cluster, size: TooLarge) -> WaitReason | None:
         is_ailing = any(taint.key in _OF_CONDITIONS for one in closed for taint in one.node.spec.taints)
         return _passing(found, "have an administrator repair the nodes") if is_ailing else found
     return None if size.pods else _first_lack(cluster, size, chosen)
+
+
+def _names_model(demand: LeastAmount | JointRequests) -> bool:
+    devices = demand.devices if isinstance(demand, LeastAmount) else None
+    return devices is not None and bool(models_named(" ".join(one.source for one in devices.programs)))
 
 
 def _first_lack(cluster: Cluster, size: TooLarge, chosen: Sequence[NodeState]) -> WaitReason | None:

@@ -299,7 +299,7 @@ def _shortage(cluster: Cluster, pod: Pod, nearest: FoldedReason, reasons: Sequen
         need = f"{amount_text(name, facts.wanted)} {name}"
         return WaitReason(cause=cause, needs=on_one_node(need, facts.wanted if "/" in name else None), detail=left)
     left = "none has enough left" if facts.has_full_shares and not free else free_text(free)
-    need = asked_devices(cluster, pod, facts.wanted) or refusals.devices(facts.wanted)
+    need = asked_devices(cluster, pod, facts.wanted, facts.subject) or refusals.devices(facts.wanted)
     return WaitReason(cause=refusals.NOT_ENOUGH, needs=on_one_node(need, facts.wanted), detail=left + where)
 
 
