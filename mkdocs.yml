@@ -38,6 +38,7 @@ nav:
       - use/failures.md
       - operate/tenants.md
   - Operate:
+      - operate/company.md
       - operate/install.md
       - operate/other-schedulers.md
       - use/kueue.md

@@ -20,7 +20,16 @@ from dra_controlplane.installation import BASE, DEFINITIONS, SAMPLES, apply_crds
 from dra_controlplane.server import ControlPlane
 from dra_demo import manual_nodes
 from dra_docs import ROOT, blocks, saved_files
-from dra_docs.examples import USER_PAGES, Command, commands_of, is_chart_values, is_run, objects_of, shell_lines
+from dra_docs.examples import (
+    COMPANY,
+    USER_PAGES,
+    Command,
+    commands_of,
+    is_chart_values,
+    is_run,
+    objects_of,
+    shell_lines,
+)
 from dra_operator.__main__ import UNMARK
 from dra_operator.settings import SETTINGS, Settings
 from dra_tools.programs import program
@@ -178,7 +187,7 @@ def files_of(page: str) -> dict[str, str]:
 def test_every_shell_line_succeeds() -> None:
     errors, seen = [], set()
     Path("my-manifests").mkdir()
-    for page in USER_PAGES:
+    for page in filter(COMPANY.__ne__, USER_PAGES):
         lines = [line for line in shell_lines(page) if is_run(line) and (line not in seen or " >" in line)]
         for name, text in files_of(page).items() if any(".yaml" in line for line in lines) else ():
             Path(name).write_text(text)

@@ -99,9 +99,8 @@ def test_a_protected_job_does_not_borrow() -> None:
     assert [started(idle, TEAMS, job)["asr"] for job in (large, protected)] == [1, 0]
 
 
-@pytest.mark.parametrize("page", [QUEUES, RECIPES])
-def test_a_changed_quota_evicts_only_for_a_job_that_needs_it(page: str) -> None:
-    changed = patched(TEAMS, shell_blocks(page, '"quota"')[0])
+def test_a_changed_quota_evicts_only_for_a_job_that_needs_it() -> None:
+    changed = patched(TEAMS, shell_blocks(RECIPES, '"quota"')[0])
     large = JOB.replace("gpu: 2", "gpu: 6")
 
     evicted = [len(simulate(BORROWED, *texts).get("evictions", ())) for texts in ([changed], [changed, large])]

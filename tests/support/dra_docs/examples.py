@@ -11,6 +11,8 @@ from dra_builders.shorthand import Json, merged
 from dra_docs import MANUAL, blocks, prose, text_of
 
 USER_PAGES = ("README.md", *(page for page in MANUAL if not page.startswith("docs/develop/")))
+COMPANY = "docs/operate/company.md"
+"""Its commands build on each other, so `tests/docs/test_company.py` runs them in earnest."""
 
 _POD = {"restartPolicy": "Never", "containers": [{"name": "main", "image": "trainer"}]}
 _LABELS = {"labels": {"app": "chat"}}
