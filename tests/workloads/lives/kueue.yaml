@@ -49,7 +49,7 @@ lives:
     nodes: {a1: 1}
     kueue: {queues: {team: {quota: 2, limit: 2}}}
     steps:
-      - {create: {train: {kind: Job, local_queue: team, spec: *two}}, pending: {worker: 2}, says: {worker: room for 1 of 2 pods}}
+      - {create: {train: {kind: Job, local_queue: team, spec: *two}}, pending: {worker: 2}, says: {worker: room for at most 1 of 2 pods}}
       - add: {a2: 2}
         create: {later: {kind: Job, local_queue: team, spec: {template: *next}}}
         running: {worker: 2}
@@ -103,7 +103,7 @@ lives:
       - create:
           train: {kind: Job, local_queue: team, annotations: {kueue.x-k8s.io/job-min-parallelism: "2"}, spec: *four}
         pending: {worker: 3}
-        says: {worker: room for 2 of 3 pods}
+        says: {worker: room for at most 2 of 3 pods}
       - {add: {a2: 1}, running: {worker: 3}}
       - {succeed: [worker], running: {worker: 1}}
       - {succeed: [worker], status: {train: Complete}}
@@ -124,7 +124,7 @@ lives:
     nodes: {a1: 3}
     kueue: {}
     steps:
-      - {create: {train: {kind: Job, local_queue: team, spec: *four}}, pending: {worker: 4}, says: {worker: room for 3 of 4 pods}}
+      - {create: {train: {kind: Job, local_queue: team, spec: *four}}, pending: {worker: 4}, says: {worker: room for at most 3 of 4 pods}}
       - {add: {a2: 1}, running: {worker: 4}, admitted: {worker: team}}
       - {pods: {rival: {}}, fail: [worker], running: {worker: 4}, pending: {rival: 1}}
 
@@ -134,7 +134,7 @@ lives:
     nodes: {a1: 1}
     kueue: {queues: *preempting}
     steps:
-      - {pods: {w-0: *member, w-1: *member}, pending: {worker: 2}, says: {worker: room for 1 of 2 pods}}
+      - {pods: {w-0: *member, w-1: *member}, pending: {worker: 2}, says: {worker: room for at most 1 of 2 pods}}
       - {add: {a2: 1}, running: {worker: 2}, admitted: {worker: team}}
       - {create: *urgent, running: {urgent: 2}, kueue: {group: Preempted}, patience: 45}
       - {pods: {w-2: *member, w-3: *member}, running: {urgent: 2}, pending: {worker: 2}}
