@@ -144,7 +144,7 @@ def terms_of(reason: str, *, is_of_nodes: bool = False) -> CauseTerms:
     """Return the row of a reason. One without any is cut into its words, and lasts only if it `is_of_nodes`."""
     if found := _TERMS.get(cause_named(reason)):
         return found
-    title = reason[:1] + "".join(f" {one.lower()}" if one.isupper() else one for one in reason[1:])
+    title = "".join(f" {one}" if one.isupper() else one for one in reason).strip().capitalize()
     return _of_nodes(title, _ANY_NODE) if is_of_nodes else CauseTerms(title)
 
 

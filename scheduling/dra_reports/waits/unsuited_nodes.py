@@ -88,6 +88,7 @@ def _why(cluster: Cluster, size: TooLarge) -> WaitReason | None:
     if not chosen:
         first = next(one for one in next(iter(refused.values())) if one.reason in NOT_WANTED)
         return _lasting(first.reason, _lack_of_labels(cluster, member) or first.message)
+    selected = len(chosen)
     if labels := size.question.labels:
         chosen = [one for one in chosen if path_of(cluster, labels, one.node.name)]
         if not chosen:
@@ -105,7 +106,8 @@ def _why(cluster: Cluster, size: TooLarge) -> WaitReason | None:
         found = _closed([_why_closed(cluster, one.node, member, refused[one.node.name][0]) for one in closed], size)
         is_ailing = any(taint.key in _OF_CONDITIONS for one in closed for taint in one.node.spec.taints)
         return _passing(found, "have an administrator repair the nodes") if is_ailing else found
-    return None if size.pods else _first_lack(cluster, size, chosen)
+    # Nodes outside of every domain may well have what the others lack.
+    return None if size.pods or len(chosen) < selected else _first_lack(cluster, size, chosen)
 
 
 def _names_model(demand: LeastAmount | JointRequests) -> bool:
