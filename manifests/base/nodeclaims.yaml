@@ -58,7 +58,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.39.0
+          image: dra-scheduler:0.40.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES

@@ -6,5 +6,5 @@ type: application
 kubeVersion: ">=1.34.0-0"
 keywords: [scheduler, dra, gpu]
 # `python -m dra_manifests` copies both from dra_scheduling.__version__.
-version: 0.39.0
-appVersion: 0.39.0
+version: 0.40.0
+appVersion: 0.40.0

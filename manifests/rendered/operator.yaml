@@ -786,7 +786,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.39.0
+          image: dra-scheduler:0.40.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -886,7 +886,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.39.0
+          image: dra-scheduler:0.40.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -986,7 +986,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.39.0
+          image: dra-scheduler:0.40.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -1086,7 +1086,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.39.0
+          image: dra-scheduler:0.40.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES

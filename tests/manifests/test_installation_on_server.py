@@ -23,7 +23,7 @@ from dra_scheduling import __version__
 pytestmark = [pytest.mark.long, pytest.mark.controlplane, pytest.mark.slow]
 
 RELEASE = "7b5b4c7d"
-PREVIOUS_RELEASE, PREVIOUS_VERSION = "aae5f1d98", "0.38.0"
+PREVIOUS_RELEASE, PREVIOUS_VERSION = "ef0bb0d0f", "0.39.0"
 DRIVER = "gpu.example.com"
 QUEUES = "scheduling.run.ai/v2/queues"
 NODE_CLAIMS = "karpenter.sh/v1/nodeclaims"

@@ -16,8 +16,8 @@ intros:
     The message is in the pod's condition `PodScheduled` and its Event `FailedScheduling`. The reason is in the JSON of `dra explain` and
     `dra simulate`, and in the metric `dra_scheduler_pending_pods`.
 
-    Where the nodes give several reasons, the scheduler picks one as the cause. That is the reason of the pod's condition `dra-scheduler.dev/LastWait`,
-    and what `dra jobs`, `dra explain` and the web view show. It is `TooLarge` for a job that even empty nodes would not hold, and `NoNodes` if there are none.
+    Where the nodes give several reasons, the scheduler picks one as the cause. It stores that in the pod's condition `dra-scheduler.dev/LastWait`,
+    and `dra jobs`, `dra explain` and the web view show it. It is `TooLarge` for a job that even empty nodes would not hold, and `NoNodes` if there are none.
   withinQuota: |
     ## Why a workload has no pods
 

@@ -71,7 +71,8 @@ def digest(text: str) -> int:
 def last_wait(reason: WaitReason, message: str) -> PodCondition:
     """Return the condition that stores the value behind this message."""
     stored = msgspec.json.encode(replace(reason, checksum=digest(message))).decode()
-    return PodCondition(LAST_WAIT, "True", reason.cause, stored)
+    # Not the cause, since scripts that look for a reason of `PodScheduled` would find it on pods that run.
+    return PodCondition(LAST_WAIT, "True", "Stored", stored)
 
 
 def stored_reason(pod: Pod) -> WaitReason | None:
