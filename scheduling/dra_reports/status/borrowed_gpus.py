@@ -13,25 +13,42 @@ from dra_scheduling.queues.amounts import GPU, Amounts
 from dra_scheduling.queues.daily_hours import ModelSample
 from dra_scheduling.queues.models import Models
 
+QUOTA_SECONDS = 60.0
+"""Quotas also follow the size of the cluster. While no use and no Queue changes, they are read again after so long."""
 
-def gpus_in_use(cluster: Cluster) -> ModelSample:
-    """Return the GPUs in use by model, with the parts that are borrowed. No statement may be open."""
-    sample, tree = cluster.charges.models_in_use(), cluster.queues
-    if not (tree and sample.in_use):
-        return sample
+
+class GpusInUse:
+    """Samples the GPUs in use for the bill."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._parts: dict[tuple[str, str], float] = {}
+        self._made_of: object = None
+
+    def sample(self, now: float) -> ModelSample:
+        """Return the GPUs in use by model, with the parts that are borrowed. No statement may be open."""
+        sample, tree = self._cluster.charges.models_in_use(), self._cluster.queues
+        if not (tree and sample.in_use):
+            return sample
+        if self._made_of != (terms := (sample.in_use, tree.revision, now // QUOTA_SECONDS)):
+            self._made_of, self._parts = terms, _borrowed_parts(self._cluster, sample)
+        return sample._replace(borrowed_parts=self._parts)
+
+
+def _borrowed_parts(cluster: Cluster, sample: ModelSample) -> dict[tuple[str, str], float]:
+    tree = cluster.queues
     by_queue: dict[str, dict[str, int]] = {}
     for (queue, _, model), amount in sample.in_use.items():
         # Another manager's pods, such as Kueue's, have its quotas.
         if not queue.startswith("~") or (queue == GUEST_QUEUE and tree.has_remainder):
             add_count(by_queue.setdefault(queue, {}), model, amount)
     table = cluster.shares.current()
-    parts = {
+    return {
         (queue, model): part
         for queue, held in by_queue.items()
         for model, part in _parts(tree.models, held, table.deserved(tree.leaf(queue))).items()
         if part
     }
-    return sample._replace(borrowed_parts=parts)
 
 
 def _parts(models: Models, held: Mapping[str, int], quotas: Amounts) -> dict[str, float]:

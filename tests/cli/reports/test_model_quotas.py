@@ -12,7 +12,7 @@ from dra_cases.refused_sites import both_sites, with_waits
 from dra_cases.web_sites import site_of_objects
 from dra_reports.listings.queue_states import viewed_queues
 from dra_reports.listings.queue_tables import viewed_table
-from dra_reports.status.borrowed_gpus import gpus_in_use
+from dra_reports.status.borrowed_gpus import GpusInUse
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.wire import read
 
@@ -98,6 +98,6 @@ def test_the_bill_takes_for_borrowed_what_is_above_the_quota_of_its_model_or_els
     models = by_name["a"]["spec"]["deviceResources"]
     models[:] = [one | {"quota": quotas.get(one["name"], 0)} for one in models]
 
-    sample = gpus_in_use(site_of_objects([read(one) for one in found]).snapshot.cluster)
+    sample = GpusInUse(site_of_objects([read(one) for one in found]).snapshot.cluster).sample(0.0)
 
     assert sample.borrowed_parts == {("a", model): part for model, part in parts.items()}

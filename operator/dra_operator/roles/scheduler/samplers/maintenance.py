@@ -12,8 +12,8 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.maintenance_window import MaintenanceWindow
 
 PLANNED = "MaintenancePlanned"
-SECONDS_PER_POD = 0.002
-"""The next sample waits so long for each pod that was read, which leaves the thread most of its time."""
+LEAST_SECONDS, SECONDS_PER_POD = 60.0, 0.002
+"""Unless a window changes, the next sample waits so long, and for each pod that was read. Windows are hours ahead."""
 EVENTS_AT_ONCE = 80
 """With a sample every two seconds, the recorder drops none of so many."""
 
@@ -28,17 +28,22 @@ class MaintenanceSampler:
         """Kept as long as the window, so that the next pods of a sweep bring no new Event."""
         self._untold: dict[Regarding, dict[MaintenanceWindow, list[Pod]]] = {}
         self._due = 0.0
+        self._windows: dict[str, MaintenanceWindow] = {}
 
     def run(self, now: float, *, is_leading: bool) -> None:
         """Bring `by_namespace` up to date. Only the leader records Events."""
         cluster, planned = self._cluster, self._cluster.maintenance
         if not planned.windows:
-            self.by_namespace, self._told, self._untold = {}, {}, {}
+            self.by_namespace, self._told, self._untold, self._windows = {}, {}, {}, {}
             return
-        if now >= self._due:
+        if now >= self._due or self._windows != planned.by_node:
+            self._windows = dict(planned.by_node)
             pods = [pod for node in planned.by_node for pod in cluster.placements.pods_on(node)]
             found = threatened(cluster, pods, now)
-            self.by_namespace, self._due = viewed_maintenance(cluster, found), now + SECONDS_PER_POD * len(pods)
+            self.by_namespace, self._due = (
+                viewed_maintenance(cluster, found),
+                now + LEAST_SECONDS + SECONDS_PER_POD * len(pods),
+            )
             self._note_untold(found)
         for workload in list(islice(self._untold, EVENTS_AT_ONCE if is_leading else 0)):
             self._tell(workload, self._untold.pop(workload))
