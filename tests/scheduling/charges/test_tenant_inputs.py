@@ -29,11 +29,11 @@ NOT_ON_WORKLOADS = re.compile(
     (nvidia|google)\.com/.* | (node|topology)\.kubernetes\.io/.* | karpenter\.sh/(nodepool|initialized)
     | dra-scheduler\.dev/(maintenance-at|pod-group) | unmatched-models | kubernetes\.io/job-controller
     | .*/job-tracking | .*/delete-protection | later\ controller
-    | dra-scheduler\.dev/(shard|inherited|own-usage|terms?|.*-version|[A-Z]\w+(Revoked|Requested))
+    | dra-scheduler\.dev/(shard|inherited|own-usage|terms?|.*-version|[A-Z]\w+(Revoked|Requested)|LastWait)
     """,
     re.VERBOSE,
 )
-"""Resources, finalizers, what nodes have, and the operator's notes on its own objects and its stand-ins."""
+"""Resources, finalizers, conditions, what nodes have, and the operator's notes on its own objects and its stand-ins."""
 METADATA = {"labels", "annotations", "notes"}
 
 
