@@ -8,6 +8,7 @@ from itertools import islice
 from operator import attrgetter
 from typing import NamedTuple
 
+from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.sources.snapshots import CommandSnapshot
 from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering, SortKeys
 from dra_cli.ui.plots.daily_plot import daily_plot
@@ -167,6 +168,7 @@ def jobs_page(snapshot: CommandSnapshot, request: PageRequest) -> Rendering:
         "parts": sum(len(one.parts) for one in rows),
         "counts": counts,
         "causes": cause_totals(jobs),
+        "ignored": other_schedulers(snapshot.cluster, request.namespace or None),
         "has_jobs": bool(summaries.by_key),
         # That of a workload without pods is in its template, which is not read.
         "with_priority": summaries.by_key,

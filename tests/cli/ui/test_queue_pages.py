@@ -421,3 +421,12 @@ def test_the_hours_of_a_model_are_not_among_the_gpu_hours():
 
     assert ("q/a/gpu" in totals, "h100" in totals, "q/a/gpu" in parts) == (True, False, False)
     assert "h100, part of gpu" in parts
+
+
+def test_the_list_of_jobs_mentions_the_waiting_pods_of_other_schedulers():
+    ours = pod("typo", "team")
+    site = site_of_objects([replace(ours, spec=replace(ours.spec, scheduler_name="dra-schedular"))], "--now", NOW)
+
+    pages = (text_of(site.get(f"/jobs{query}").html) for query in ("", "?namespace=a", "?namespace=b"))
+
+    assert ["Ignored 1 pending pod of dra-schedular." in page for page in pages] == [True, True, False]
