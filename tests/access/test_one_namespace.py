@@ -128,3 +128,14 @@ def test_queues_have_the_amounts_of_their_status(tenant: Tenant) -> None:
     assert (queue["deserved"]["gpu"], queue["limit"]["gpu"], queue["waiting"]) == ("4", "8", waiting)
     assert {key: {"gpu": queue[key]["gpu"]} for key in status} == status
     assert [one["position"] for one in queue["line"]] == [None]
+
+
+def test_a_refusal_names_the_role_that_is_needed(control_plane: ControlPlane, namespace: str) -> None:
+    tenant = Tenant(control_plane, namespace)
+    assert "that needs the role view there" in tenant.dra("claims").err
+    tenant.grant("RoleBinding", "system:aggregate-to-view", "", "pods")
+
+    assert tenant.dra("claims").code == 0
+    for command, kind in (("usage", "queueviews"), ("gangs", "podgroups")):
+        refused = f"cluster: listing the {kind} of namespace {namespace} is forbidden to you"
+        assert tenant.dra(command).problems == [f"{refused}; that needs the role dra-viewer there"]

@@ -37,6 +37,8 @@ if TYPE_CHECKING:
 Kinds = Sequence[type[KubernetesObject]]
 MOST_LINES = 3
 DUMPED_KINDS = tuple(kind for kind in KIND_OF if kind is not QueueView)
+ROLES = {"pods": "view", "resourceclaims": "view", "podgroups": "dra-viewer", "queueviews": "dra-viewer"}
+"""The role that lets a user list each kind that a command needs in one namespace."""
 
 
 class ReadScope(Enum):
@@ -190,9 +192,9 @@ def _followed(live: LiveCluster, kinds: Kinds, namespace: str | None, *, partial
 def _in_short(live: LiveCluster, error: UnusableInputError) -> UnusableInputError:
     """Return a refusal to a user of one namespace with what that user can do instead; any other error as it is."""
     problem = error.problems[0]
-    if f'"pods" in API group "" in the namespace "{live.namespace}"' in problem.message:
-        message = f"listing the pods of namespace {live.namespace} is forbidden to you; that needs the role view there"
-        return UnusableInputError(InputProblem("cluster", "", "", message))
+    if (role := ROLES.get(problem.object)) and f'in the namespace "{live.namespace}"' in problem.message:
+        refused = f"listing the {problem.object} of namespace {live.namespace} is forbidden to you"
+        return UnusableInputError(InputProblem("cluster", "", "", f"{refused}; that needs the role {role} there"))
     if "at the cluster scope" not in problem.message or not live.is_confined():
         return error
     instead = "use dra jobs, queues, explain or ui, without -A"
