@@ -96,9 +96,12 @@ spec:
     - name: sharesAll
       expression: >-
         '*' in variables.sharedQueues
+    - name: own
+      expression: >-
+        string(namespaceObject.metadata.labels['dra-scheduler.dev/queue'])
     - name: allowed
       expression: >-
-        variables.sharedQueues + ['', string(namespaceObject.metadata.labels['dra-scheduler.dev/queue'])]
+        variables.sharedQueues + ['', variables.own]
     # The queue of pods that name none.
     - name: ofNamespace
       expression: >-
@@ -153,15 +156,20 @@ spec:
         !(request.resource.resource in ['pods', 'resourceclaims']) && (request.resource.resource != 'podgroups' || variables.isGrouper) &&
         [[object, oldObject].map(one, one.metadata.?labels['kai.scheduler/queue'].orValue(''))].all(pair,
         pair[0] in ['', variables.ofNamespace] && (pair[1] in ['', variables.ofNamespace] || !(pair[1] in variables.allowed)))
-  validations:
     # Volcano fills in the queue `default`, which names none of ours.
-    - message: this namespace may not use that queue
+    - name: foreignQueues
       expression: >-
-        oldObject != null || variables.sharesAll ||
-        variables.queueLabels.all(key, object.metadata.?labels[key].orValue('') in variables.allowed) &&
-        object.metadata.?annotations['dra-scheduler.dev/queue'].orValue('') in variables.allowed &&
-        (object.?spec.queue.orValue('') in variables.allowed ||
-        request.resource.group == 'scheduling.volcano.sh' && object.spec.queue == 'default')
+        (variables.queueLabels.map(key, string(object.metadata.?labels[key].orValue(''))) +
+        [string(object.metadata.?annotations['dra-scheduler.dev/queue'].orValue('')),
+        request.resource.group == 'scheduling.volcano.sh' && object.?spec.queue.orValue('') == 'default' ?
+        '' : string(object.?spec.queue.orValue(''))]).filter(queue, !(queue in variables.allowed))
+  validations:
+    - message: this namespace may not use that queue
+      messageExpression: >-
+        'this namespace may not use that queue (' + variables.foreignQueues[0] + '); ' +
+        (variables.own == '' ? 'it has none of its own' : 'its own is ' + variables.own)
+      expression: >-
+        oldObject != null || variables.sharesAll || size(variables.foreignQueues) == 0
     - message: queue, priority and preemptibility cannot be changed
       expression: >-
         oldObject == null ||

@@ -102,7 +102,7 @@ def refusal(client: ApiClient, body: Json) -> str:
 def test_a_tenant_names_only_its_own_queue_and_cannot_change_it(tenant: ApiClient, kind: str) -> None:
     own = new(kind, {QUEUE: "own"})
 
-    assert "may not use" in refusal(tenant, new(kind, {QUEUE: "other"}))
+    assert "may not use that queue (other); its own is own" in refusal(tenant, new(kind, {QUEUE: "other"}))
     assert not refusal(tenant, new(kind, {"project": "other"}))
     assert not refusal(tenant, own)
     assert not refusal(tenant, merged(own, {"metadata": {"labels": {"app": "web", "project": "website"}}}))
@@ -383,7 +383,7 @@ def test_the_role_edit_cannot_write_where_the_other_keys_are(admin: Administrato
 def test_the_policy_holds_for_pod_groups(writer: ApiClient) -> None:
     group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "group"}}
 
-    assert "may not use" in refusal(writer, group | {"spec": {"queue": "other"}})
+    assert "(other); its own is own" in refusal(writer, group | {"spec": {"queue": "other"}})
     assert not refusal(writer, group | {"spec": {"queue": "own"}})
     assert "cannot be changed" in refusal(writer, group | {"spec": {"queue": "own", "preemptibility": "preemptible"}})
 
@@ -499,6 +499,10 @@ def test_the_doctor_advises_the_policy_and_dra_install_has_it() -> None:
         admin.run("kubectl label namespace kube-public dra-scheduler.dev/queue=other")
         assert advice() == ["ok "]
 
+        assert "dra-viewer" not in admin.attempt("dra doctor").stdout
+        admin.run("dra uninstall | kubectl delete --wait=false -f -")
+        assert "clusterrole.rbac.authorization.k8s.io/dra-" not in admin.run("kubectl get clusterroles -o name")
+
 
 def test_a_tenant_reads_queues_and_writes_none(tenant: ApiClient) -> None:
     queue = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "mine"}, "spec": {}}
@@ -568,6 +572,7 @@ def test_without_shared_queues_a_pod_needs_a_queue_of_its_own_or_of_its_namespac
 
     wait_until(lambda: "need the label" in refusal(tenant, new("Pod", {})), "the empty label to count")
     assert not refusal(tenant, merged(new("Pod", {}), {"spec": {"schedulerName": "default-scheduler"}}))
+    assert "(own); it has none of its own" in refusal(tenant, new("Pod", {QUEUE: "own"}))
 
 
 def test_a_star_shares_every_queue(admin: Administrator, tenant: ApiClient) -> None:
@@ -596,7 +601,9 @@ def test_with_a_label_of_its_own_the_policy_checks_the_queue_of_the_namespace(
 
     # Pods that wait already would follow the label.
     wait_until(lambda: "may not use" in relabel("dra-scheduler.dev/queue=third --dry-run=server"), "the second policy")
-    assert "may not use" in relabel("dra-scheduler.dev/queue-")
+    assert "(default-queue, by the label dra-scheduler.dev/queue); its own is own" in relabel(
+        "dra-scheduler.dev/queue-"
+    )
     assert not relabel("app=web")
     assert not relabel("dra-scheduler.dev/queue=own")
     wait_until(lambda: not refusal(tenant, new("Pod", {})), "the namespace's own queue to count")

@@ -199,3 +199,14 @@ async def test_a_race_until_then_is_told_the_missing_step() -> None:
 
     assert found.startswith("warning: default-scheduler competes for devices")
     assert "=> get a pod of the scheduler ready, so that the Service dra-scheduler-guests has an endpoint; or" in found
+
+
+async def test_a_missing_role_for_users_is_a_warning_once_the_scheduler_is_installed():
+    with_role = examined([], {"/apis/rbac.authorization.k8s.io/v1/clusterroles/dra-viewer": {"kind": "ClusterRole"}})
+
+    trial, deployed = await said("roles", examined([])), await said("roles", examined([]), installed({}))
+
+    assert trial.startswith("warning: the ClusterRole dra-viewer is missing")
+    assert ("--no-operator" in trial, "--no-operator" in deployed) == (True, False)
+    assert await said("roles", with_role) == ""
+    assert await said("roles", examined([]), replace(installed(), is_expected=False)) == ""

@@ -34,10 +34,15 @@ def test_crds_come_first_then_the_rendered_chart() -> None:
     assert printed() == crds + operator
 
 
-def test_without_the_operator_come_the_crds_the_policies_and_the_namespace() -> None:
+def test_without_the_operator_come_the_crds_the_policies_the_roles_of_users_and_the_namespace() -> None:
     name = "--set=DRA_SCHEDULER_NAME=other"
     whole = printed(name, "--no-all-devices")
-    kept = [one for one in whole if one["kind"] in {DEFINITION, "Namespace"} or "Admission" in one["kind"]]
+    roles = {"dra-viewer", "dra-queue-reader", "dra-editor"}
+    kept = [
+        one
+        for one in whole
+        if one["kind"] in {DEFINITION, "Namespace"} or "Admission" in one["kind"] or one["metadata"]["name"] in roles
+    ]
     # With --all-devices, guests would wait for no endpoint.
     next(one for one in kept if "paramRef" in one.get("spec", ()))["spec"].pop("paramRef")
 

@@ -57,11 +57,15 @@ def test_crds_that_helm_would_not_adopt_are_kept_with_the_flag_that_it_needs(uni
 
 
 @pytest.mark.parametrize(
-    ("version", "kind", "is_refused"),
-    [(ADMISSION, "ValidatingAdmissionPolicy", False), (RBAC, "ClusterRole", True)],
+    ("version", "kind", "labels", "is_refused"),
+    [
+        (ADMISSION, "ValidatingAdmissionPolicy", {}, False),
+        (RBAC, "ClusterRole", {"rbac.authorization.k8s.io/aggregate-to-view": "true"}, False),
+        (RBAC, "ClusterRole", {}, True),
+    ],
 )
-def test_a_policy_that_only_awaits_helm_is_no_sign_of_a_release(uninstall, version, kind, is_refused):
-    metadata = {"name": "ours", "labels": {"app.kubernetes.io/part-of": "dra-scheduler"}}
+def test_what_only_awaits_helm_is_no_sign_of_a_release(uninstall, version, kind, labels, is_refused):
+    metadata = {"name": "ours", "labels": {"app.kubernetes.io/part-of": "dra-scheduler", **labels}}
 
     deleted, said = uninstall(
         marked({"apiVersion": version, "kind": kind, "metadata": metadata}), refusals={"secrets": 403}

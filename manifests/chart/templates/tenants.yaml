@@ -32,9 +32,12 @@ spec:
     - name: sharesAll
       expression: >-
         '*' in variables.sharedQueues
+    - name: own
+      expression: >-
+        string(namespaceObject.metadata.labels['{{ $tenants.namespaceLabel }}'])
     - name: allowed
       expression: >-
-        variables.sharedQueues + ['', string(namespaceObject.metadata.labels['{{ $tenants.namespaceLabel }}'])]
+        variables.sharedQueues + ['', variables.own]
     # The queue of pods that name none.
     - name: ofNamespace
       expression: >-
@@ -79,15 +82,20 @@ spec:
         !(request.resource.resource in ['pods', 'resourceclaims']) && (request.resource.resource != 'podgroups' || variables.isGrouper) &&
         [[object, oldObject].map(one, one.metadata.?labels['kai.scheduler/queue'].orValue(''))].all(pair,
         pair[0] in ['', variables.ofNamespace] && (pair[1] in ['', variables.ofNamespace] || !(pair[1] in variables.allowed)))
-  validations:
     # Volcano fills in the queue `default`, which names none of ours.
-    - message: this namespace may not use that queue
+    - name: foreignQueues
       expression: >-
-        oldObject != null || variables.sharesAll ||
-        variables.queueLabels.all(key, object.metadata.?labels[key].orValue('') in variables.allowed) &&
-        object.metadata.?annotations['dra-scheduler.dev/queue'].orValue('') in variables.allowed &&
-        (object.?spec.queue.orValue('') in variables.allowed ||
-        request.resource.group == 'scheduling.volcano.sh' && object.spec.queue == 'default')
+        (variables.queueLabels.map(key, string(object.metadata.?labels[key].orValue(''))) +
+        [string(object.metadata.?annotations['dra-scheduler.dev/queue'].orValue('')),
+        request.resource.group == 'scheduling.volcano.sh' && object.?spec.queue.orValue('') == 'default' ?
+        '' : string(object.?spec.queue.orValue(''))]).filter(queue, !(queue in variables.allowed))
+  validations:
+    - message: this namespace may not use that queue
+      messageExpression: >-
+        'this namespace may not use that queue (' + variables.foreignQueues[0] + '); ' +
+        (variables.own == '' ? 'it has none of its own' : 'its own is ' + variables.own)
+      expression: >-
+        oldObject != null || variables.sharesAll || size(variables.foreignQueues) == 0
     - message: queue, priority and preemptibility cannot be changed
       expression: >-
         oldObject == null ||
@@ -304,11 +312,17 @@ spec:
       expression: >-
         [object, oldObject].map(one, one.metadata.?labels['dra-scheduler.dev/queue'].orValue('')).map(queue,
         queue == '' ? 'default-queue' : string(queue))
+    - name: own
+      expression: >-
+        string(object.metadata.?labels['{{ $tenants.namespaceLabel }}'].orValue(''))
   validations:
     - message: this namespace may not use that queue (label dra-scheduler.dev/queue)
+      messageExpression: >-
+        'this namespace may not use that queue (' + variables.queues[0] + ', by the label dra-scheduler.dev/queue); ' +
+        (variables.own == '' ? 'it has none of its own' : 'its own is ' + variables.own)
       expression: >-
         variables.queues[0] == variables.queues[1] || variables.queues[0] in {{ toJson (prepend $shared "") }} ||
-        variables.queues[0] == object.metadata.?labels['{{ $tenants.namespaceLabel }}'].orValue('') ||
+        variables.queues[0] == variables.own ||
         authorizer.group('scheduling.run.ai').resource('queues').check('update').allowed()
 ---
 apiVersion: admissionregistration.k8s.io/v1

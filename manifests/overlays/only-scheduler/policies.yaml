@@ -374,8 +374,10 @@ spec:
     expression: '[]'
   - name: sharesAll
     expression: '''*'' in variables.sharedQueues'
+  - name: own
+    expression: string(namespaceObject.metadata.labels['dra-scheduler.dev/queue'])
   - name: allowed
-    expression: variables.sharedQueues + ['', string(namespaceObject.metadata.labels['dra-scheduler.dev/queue'])]
+    expression: variables.sharedQueues + ['', variables.own]
   - name: ofNamespace
     expression: '''dra-scheduler.dev/queue'' in namespaceObject.metadata.labels ? string(namespaceObject.metadata.labels[''dra-scheduler.dev/queue''])
       : '''''
@@ -411,6 +413,10 @@ spec:
       ['pods', 'resourceclaims']) && (request.resource.resource != 'podgroups' || variables.isGrouper) && [[object, oldObject].map(one,
       one.metadata.?labels['kai.scheduler/queue'].orValue(''))].all(pair, pair[0] in ['', variables.ofNamespace] && (pair[1]
       in ['', variables.ofNamespace] || !(pair[1] in variables.allowed)))
+  - name: foreignQueues
+    expression: '(variables.queueLabels.map(key, string(object.metadata.?labels[key].orValue(''''))) + [string(object.metadata.?annotations[''dra-scheduler.dev/queue''].orValue('''')),
+      request.resource.group == ''scheduling.volcano.sh'' && object.?spec.queue.orValue('''') == ''default'' ? '''' : string(object.?spec.queue.orValue(''''))]).filter(queue,
+      !(queue in variables.allowed))'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -66,6 +66,12 @@ def other_owner(definition: Json) -> str:
     return "" if is_ours else owner_of(definition["spec"]["group"])
 
 
+def is_role_for_users(value: Json) -> bool:
+    """Whether an object is a ClusterRole that adds to the built-in `view` or `edit`."""
+    labels = value["metadata"].get("labels") or ()
+    return any(key.startswith("rbac.authorization.k8s.io/aggregate-to-") for key in labels)
+
+
 def crd_files(without: frozenset[str] = frozenset()) -> list[Path]:
     """Return the files of the CRDs, except those of the named other owners."""
     return [path for path in sorted(ROOT.glob("crds/*.yaml")) if owner_of(path.stem.partition("_")[0]) not in without]

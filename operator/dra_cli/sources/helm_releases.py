@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from dra_cli.manifests.shipped_files import DEFINITION
+from dra_cli.manifests.shipped_files import DEFINITION, is_role_for_users
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_kube.api import Json
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
@@ -33,12 +33,12 @@ def release_of(value: Json) -> HelmRelease | None:
     return HelmRelease(notes[_NAME], notes.get(_NAMESPACE, "")) if notes.get(_NAME) else None
 
 
-def is_offered_to_helm(kind: str) -> bool:
-    """Whether `dra install` marks this kind for Helm: all that a trial leaves, and nothing that runs.
+def is_offered_to_helm(value: Json) -> bool:
+    """Whether `dra install` marks this object for Helm: all that a trial leaves, and nothing that runs.
 
     Helm still refuses to install over a deployed operator, since it would drop that one's settings.
     """
-    return kind == DEFINITION or "AdmissionPolicy" in kind
+    return value["kind"] == DEFINITION or "AdmissionPolicy" in value["kind"] or is_role_for_users(value)
 
 
 async def release_in(cluster: ExaminedCluster, namespace: str) -> HelmRelease | None:

@@ -1,4 +1,4 @@
-"""Rights: those of the operator's service accounts, or, where there are none yet, the user's own."""
+"""Rights: those of the operator's service accounts, or, where there are none yet, the user's own; and tenants'."""
 
 import asyncio
 from collections.abc import Iterable, Sequence
@@ -15,6 +15,8 @@ from dra_operator.api_resources import WATCHED
 from dra_reports.text.blocks import some_of
 
 CREATE_CRDS = Permission(verb="create", group="apiextensions.k8s.io", resource="customresourcedefinitions")
+VIEWER = "/apis/rbac.authorization.k8s.io/v1/clusterroles/dra-viewer"
+REAPPLY = "apply this release's RBAC again (`helm upgrade`, or `dra install`)"
 
 
 async def check_rights(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
@@ -35,9 +37,20 @@ async def check_rights(cluster: ExaminedCluster, installation: Installation) -> 
     ]
 
 
+async def check_viewer(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
+    """Return a warning if the role is missing by which users see their jobs; nothing before installing."""
+    if not installation.is_expected or await cluster.find(VIEWER) is not None:
+        return []
+    message = (
+        "the ClusterRole dra-viewer is missing, so users of one namespace see no PodGroups, positions or GPU hours"
+    )
+    remedy = REAPPLY if installation.deployments else "run your `dra install --no-operator | kubectl apply -f -` again"
+    return [Diagnosis(Health.WARNING, message, remedy)]
+
+
 async def _of_account(cluster: ExaminedCluster, one: OperatorDeployment, served: Sequence[Resource]) -> Diagnosis:
     lacking = await denied(cluster, needed(one.settings, served), account=(one.namespace, one.account))
-    remedy = "apply this release's RBAC again (`helm upgrade`, or `dra install`); the chart follows the settings"
+    remedy = f"{REAPPLY}; the chart follows the settings"
     purpose = f"act as {', '.join(sorted(one.settings.roles))}"
     return _judged(f"service account {one.namespace}/{one.account}", purpose, lacking, Health.ERROR, remedy)
 

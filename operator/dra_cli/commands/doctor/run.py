@@ -28,7 +28,7 @@ from dra_cli.commands.doctor.maintenance_checks import check_maintenance, check_
 from dra_cli.commands.doctor.operator_checks import check_operator
 from dra_cli.commands.doctor.opt_in_checks import check_opt_in
 from dra_cli.commands.doctor.race_checks import check_races
-from dra_cli.commands.doctor.rights_checks import check_rights
+from dra_cli.commands.doctor.rights_checks import check_rights, check_viewer
 from dra_cli.commands.doctor.server_checks import check_gates, check_version
 from dra_cli.commands.doctor.shard_checks import check_shards
 from dra_cli.commands.doctor.stranded_checks import check_stranded, check_waits
@@ -57,6 +57,7 @@ CHECKS: Mapping[str, Check] = {
     "operator": check_operator,
     "upgrade": check_upgrade,
     "rights": check_rights,
+    "roles": check_viewer,
     "leaders": check_leaders,
     "stranded": check_stranded,
     "waits": check_waits,

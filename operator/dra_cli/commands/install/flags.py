@@ -21,7 +21,7 @@ def _add_install(install: argparse.ArgumentParser) -> None:
     part = install.add_mutually_exclusive_group()
     part.add_argument("--crds", action="store_true", help="only the CustomResourceDefinitions")
     part.add_argument("--no-crds", action="store_true", help="only the operator")
-    meaning = "only what dra-operator needs outside the cluster: CRDs, admission policies and the namespace"
+    meaning = "only what dra-operator needs outside the cluster: CRDs, admission policies, users' roles, namespace"
     part.add_argument("--no-operator", action="store_true", help=meaning)
     meaning = "only this sample (may be repeated): %(choices)s"
     add_repeated(part, "--sample", dest="samples", metavar="NAME", choices=samples(), help=meaning)

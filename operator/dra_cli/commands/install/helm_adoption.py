@@ -1,4 +1,4 @@
-"""Marks the CRDs and policies for Helm, so that the chart can be installed after a trial or an uninstallation."""
+"""Marks the CRDs, policies and users' roles for Helm, so that the chart can follow a trial or an uninstallation."""
 
 import json
 from collections.abc import Iterable, Mapping
@@ -10,8 +10,8 @@ _LABELS = "\n  labels:\n"
 
 
 def offered_objects(objects: Iterable[Json], release: HelmRelease | None) -> list[Json]:
-    """Return the objects, of which this release may adopt the policies."""
-    return [_marked(one, release) if release and is_offered_to_helm(one["kind"]) else one for one in objects]
+    """Return the objects, of which this release may adopt the policies and the users' roles."""
+    return [_marked(one, release) if release and is_offered_to_helm(one) else one for one in objects]
 
 
 def offered_definition(text: str, release: HelmRelease | None) -> str:

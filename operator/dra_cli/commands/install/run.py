@@ -14,7 +14,7 @@ from dra_cli.commands.install.admission import SCHEDULER, is_policy, with_admiss
 from dra_cli.commands.install.helm_adoption import offered_definition, offered_objects
 from dra_cli.commands.install.scheduler_names import set_scheduler_names
 from dra_cli.commands.install.target_cluster import COMPONENT, NETWORK_POLICY, examine_target, note, unasked_target
-from dra_cli.manifests.shipped_files import OPERATOR, OWNER_NAMES, crd_files, owner_of, samples
+from dra_cli.manifests.shipped_files import OPERATOR, OWNER_NAMES, crd_files, is_role_for_users, owner_of, samples
 from dra_cli.sources.opt_in_policy import set_variables
 from dra_kube.api import Json
 from dra_operator.api.permissions import needed
@@ -63,7 +63,7 @@ def run_install(arguments: argparse.Namespace) -> int:
         objects = [value for value in objects if value["kind"] != "NetworkPolicy"]
     if arguments.no_operator:
         # With its label, the namespace of the Leases is found by `dra uninstall`.
-        objects = [one for one in objects if one["kind"] == "Namespace" or is_policy(one)]
+        objects = [one for one in objects if one["kind"] == "Namespace" or is_policy(one) or is_role_for_users(one)]
     if target.warning:
         note("", target.warning)
     for name, owner in target.owners.items():

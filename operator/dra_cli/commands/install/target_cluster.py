@@ -33,7 +33,7 @@ class TargetCluster(NamedTuple):
     warning: str = ""
     opt_in: OptInTerms = DEFAULT_OPT_IN
     release: HelmRelease | None = None
-    """Which may adopt the CRDs and policies. Unasked, a mark could take them from a release of another name."""
+    """Which may adopt what a trial leaves. Unasked, a mark could take them from a release of another name."""
     network_policy: str = ""
     """The administrator's own for the operator's pods. Policies add up, so ours would open what it closes."""
 

@@ -160,7 +160,7 @@ async def _helm_problems(cluster: ExaminedCluster, installed: Iterable[Json]) ->
     releases: dict[HelmRelease, list[str]] = {}
     for one in installed:
         # Helm keeps the CRDs, and the marks that `dra install` sets are no sign of a release.
-        if not is_offered_to_helm(one["kind"]) and (marked := release_of(one)):
+        if not is_offered_to_helm(one) and (marked := release_of(one)):
             releases.setdefault(marked, []).append(_name(one))
     problems = []
     for (release, namespace), names in releases.items():
