@@ -105,9 +105,9 @@ def test_a_tenant_sees_their_jobs_why_they_wait_and_their_own_plots(example) -> 
     pod, message = next((one, each.message) for one in pods for each in one.status.conditions if each.message)
     own = sum(n for one, n in sample_of(site.snapshot).items() if (one.namespace, one.measure) == ("speech", "gpu"))
 
-    assert message.removesuffix("; see `dra explain`") in html.unescape(
-        page(sites, tenant("speech"), f"/pods/{pod.key}")
-    )
+    assert message.removesuffix("; see `dra explain`").removesuffix(
+        "; `dra explain` says what would help"
+    ) in html.unescape(page(sites, tenant("speech"), f"/pods/{pod.key}"))
     assert f"<strong>{own:g}</strong>" in page(sites, tenant("speech"), "/").partition('id="plot-gpu"')[2]
     assert 'id="plot-gpu"' not in page(sites, tenant("speech", kinds=[Pod]), "/")
     assert "In use by you" not in page(sites, tenant("speech"), "/")
