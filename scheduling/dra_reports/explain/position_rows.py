@@ -9,11 +9,13 @@ from dra_reports.explain.workload_pods import WorkloadIndex
 from dra_reports.listings.job_list.job_notes import unreadable_times
 from dra_reports.listings.queue_positions import positions_in, start_text
 from dra_reports.snapshots.snapshot import Snapshot
-from dra_reports.snapshots.written_state import published, published_queue, written_position
+from dra_reports.snapshots.written_state import published, published_queue, written_position, written_wait
 from dra_reports.status.position_format import SHOWN_NODES
 from dra_reports.status.queue_positions import QueuePositions, passed_over, stored_position
 from dra_reports.status.waiting_jobs import ordering_queue
+from dra_reports.waits.causes import OF_ROOM
 from dra_reports.waits.phrases import line_of
+from dra_reports.waits.verdicts import OF_LIMITS
 from dra_scheduling.basics.refusals import did_you_mean, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
@@ -21,8 +23,7 @@ from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.crds.podgroups import PriorityClass, QueuePosition
-from dra_scheduling.model.metadata.wait_reason import stored_reason
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import UNSCHEDULABLE, Pod
 from dra_scheduling.queues.amounts import GPU, figure
 from dra_scheduling.queues.users import User
 from kube_cel.quantity import NANO_PER_UNIT
@@ -70,7 +71,7 @@ def position_row(cluster: Cluster, pod: Pod, now: str, positions: QueuePositions
     # The pods of a job that is no gang start one after the other.
     is_first = job.is_gang or positions.jobs[job.key].pods[0].key == pod.key
     start = place.expected_start if is_first else "" if own is None else time_of(own)
-    length = sum(ordering_queue(cluster, one.job) == queue for one in positions.jobs.values())
+    length = sum(ordering_queue(cluster, one.job) == queue for one in positions.jobs.values() if one.position)
     row = _row(place, start, _expected(start, now) or _why_unknown(cluster, pod, positions, now), queue, length)
     return replace(row, behind=_why_behind(cluster, pod, positions))
 
@@ -94,9 +95,11 @@ def published_position_row(snapshot: Snapshot, pod: Pod) -> PositionRow | None:
     listed, queue = published(snapshot).jobs.get(job.key), published_queue(snapshot, job)
     if listed is None or queue is None or (place := written_position(snapshot, job.key)) is None:
         return written_position_row(snapshot.cluster, pod, snapshot.now)
-    never = line_of(stored) if (stored := stored_reason(pod)) and not stored.can_wait else ""
-    too_far = listed.is_beyond_forecast and _beyond_forecast(listed.not_before, snapshot.now)
-    why_none = f"no expected start: {never}" if never else too_far or _NO_ROOM
+    why, why_none = written_wait(pod), ""
+    if why and not why.can_wait:
+        why_none = f"no expected start: {line_of(why)}"
+    elif not _has_other_cause(pod):
+        why_none = _beyond_forecast(listed.not_before, snapshot.now) if listed.is_beyond_forecast else _NO_ROOM
     text = _expected(place.expected_start, snapshot.now) or why_none
     return _row(place, place.expected_start, text, queue.name, queue.waiting)
 
@@ -157,11 +160,19 @@ def _beyond_forecast(not_before: str, now: str) -> str:
     return _TOO_FAR if end in {"", "now"} else f"not expected before {end}, which is as far as the forecast goes"
 
 
+def _has_other_cause(pod: Pod) -> bool:
+    """Whether the pod is known to wait for something else than room or quota, of which a forecast says nothing."""
+    # An older scheduler has one reason for whatever the nodes lack.
+    return (why := written_wait(pod)) is not None and why.cause not in {*OF_ROOM, *OF_LIMITS, UNSCHEDULABLE}
+
+
 def _why_unknown(cluster: Cluster, pod: Pod, positions: QueuePositions, now: str) -> str:
     if positions.forecast.starts is None:
         return ""
     if any(cluster.inventory.nominated_to(pod)):
         return "starts when its new node is ready"
+    if cluster.blocked.reason(pod) or _has_other_cause(pod):
+        return ""
     if positions.forecast.is_cut:
         return _beyond_forecast(passed_over(cluster, positions).get(cluster.jobs.job_of(pod).key, ""), now)
     deadline = run_time_of(cluster.jobs, pod).deadline

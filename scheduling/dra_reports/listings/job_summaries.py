@@ -123,20 +123,19 @@ class JobSummaries:
         """Return the devices that a job holds and asks for, as Queues count them."""
         charges, pods = self._cluster.charges, self.pods_of(key)
         amounts = Counter[str]()
-        parts = charges.held_by(pods), charges.demand(pods), charges.paused_demand(pods), self._managed_demand(pods)
+        parts = charges.held_by(pods), charges.demand(pods), self._unqueued_demand(pods)
         for name, amount in sum_of(parts).items():
             if amount and name not in NODE_RESOURCES and name not in self._cluster.queues.models.of_gpu:
                 amounts[name] += amount
         return amounts
 
-    def _managed_demand(self, pods: Sequence[Pod]) -> Amounts:
-        """Return what the waiting pods of Kueue's jobs and of guests ask for, where no Queue's figures have it."""
-        cluster = self._cluster
-        managed = [pod for pod in pods if cluster.is_pending(pod) and cluster.jobs.job_of(pod).manager]
-        if not managed or (book := cluster.charges.book()) is None:
+    def _unqueued_demand(self, pods: Sequence[Pod]) -> Amounts:
+        """Return what waiting pods ask for that no Queue's figures have: Kueue's, guests, and some blocked ones."""
+        cluster, book = self._cluster, self._cluster.charges.book()
+        if book is None or not (left := [pod for pod in pods if pod.key not in book.pods and cluster.is_pending(pod)]):
             return {}
         counted = {key for pod in pods for key in claim_keys(pod).values() if key in book.claims}
-        return sum_of(book.reader.devices_asked(pod, counted) for pod in managed if pod.key not in book.pods)
+        return sum_of(book.reader.devices_asked(pod, counted) for pod in left)
 
     def device_totals(self) -> Mapping[JobKey, int]:
         """Return the sum of `devices_of` for each job that has any. Counting all jobs takes too long for a page."""

@@ -6,7 +6,8 @@ from typing import NamedTuple
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE, JobPositions, JobSortKey
 from dra_scheduling.cycle.pending.user_turns import gathers_room
-from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.jobs.members.membership import NOT_CREATED
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.crds.holds import whole_amounts
@@ -29,7 +30,8 @@ class WaitingJob(NamedTuple):
 def jobs_in_queue_order(cluster: Cluster) -> dict[JobKey, WaitingJob]:
     """Return the jobs that have pending pods; those of one queue are in the order of their positions.
 
-    A job whose queue is closed to its namespace is in nobody's way, and has the position 0.
+    A job whose queue is closed to its namespace is in nobody's way, and has the position 0. So do the pods of a group
+    that does not exist, which are one job by the key of the first.
     """
     positions, lengths = JobPositions(cluster), dict[str, int]()
     pending = [pod for pod in cluster.placements.unbound.values() if cluster.is_pending(pod) and not is_stand_in(pod)]
@@ -43,14 +45,18 @@ def jobs_in_queue_order(cluster: Cluster) -> dict[JobKey, WaitingJob]:
     reserving = cluster.reservations.terms.items()
     holders = {JobKey(*key) for key, terms in reserving if gathers_room(whole_amounts(terms.demand))}
     queued = cluster.users.in_turns([pod for key, pod in keyed if key.queue != NO_QUEUE], holders)
+    of_missing: dict[JobKey, WaitingJob] = {}
     for pod in (*(pod for key, pod in keyed if key.queue == NO_QUEUE), *queued):
         job = cluster.jobs.job_of(pod)
+        if _lacks_group(job) and (member := cluster.jobs.membership(pod)):
+            of_missing.setdefault(member.job, WaitingJob(job, 0, [])).pods.append(pod)
+            continue
         if job.key not in found:
             queue = ordering_queue(cluster, job)
             lengths[queue] = lengths.get(queue, 0) + 1
             found[job.key] = WaitingJob(job, lengths[queue], [])
         found[job.key].pods.append(pod)
-    return found
+    return found | {one.job.key: one for one in of_missing.values()}
 
 
 def ordering_queue(cluster: Cluster, job: Job) -> str:
@@ -66,8 +72,14 @@ def lacks_queue(cluster: Cluster, pod: Pod) -> bool:
 
 
 def is_in_no_line(cluster: Cluster, pod: Pod) -> bool:
-    """Whether the pod has no position, because its queue is missing or closed to its namespace."""
-    return lacks_queue(cluster, pod) or cluster.jobs.access_refusal(pod) is not None
+    """Whether the pod has no position, because its group or queue is missing, or that is closed to its namespace."""
+    jobs = cluster.jobs
+    return lacks_queue(cluster, pod) or jobs.access_refusal(pod) is not None or _lacks_group(jobs.job_of(pod))
+
+
+def _lacks_group(job: Job) -> bool:
+    """Whether the job is only a pod whose group, and so whose queue and priority, are not known yet."""
+    return job.fault is not None and job.fault.reason == NOT_CREATED and job.key.kind == LONE_POD
 
 
 def _within_its_queue(key: JobSortKey) -> tuple[object, ...]:

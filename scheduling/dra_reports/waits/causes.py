@@ -9,6 +9,7 @@ from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
+from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason
 from dra_scheduling.model.pods import UNSCHEDULABLE
 from dra_scheduling.provisioning.who_provisions import NO_NEW_NODE, NOT_SCHEDULED, WAITING_FOR_NODE
@@ -20,6 +21,8 @@ INSUFFICIENT, UNDECIDED, BEING_SET_UP, FAULTY = "InsufficientResource", "Pending
 NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch")
 """Of the nodes that the pod itself rules out."""
 OF_DEVICES = (refusals.NOT_ENOUGH, refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL)
+OF_ROOM = (refusals.NOT_ENOUGH, INSUFFICIENT, GANG, NODE_RESERVED, "NodeHeldForGang", "NoSharedDevice", "TooManyPods")
+"""The causes that pass when other pods leave their nodes."""
 OF_MAINTENANCE = ("MaintenanceAhead", "NodeInMaintenance")
 
 
@@ -29,6 +32,8 @@ class CauseTerms(NamedTuple):
     title: str
     outlook: WaitOutlook = WaitOutlook.MAY_START
     remedy: str = ""
+    hint: str = ""
+    """What may let a job start sooner for which waiting is enough."""
 
 
 def _of_nodes(title: str, remedy: str) -> CauseTerms:
@@ -40,6 +45,8 @@ def _mistake(title: str, remedy: str) -> CauseTerms:
 
 
 _CORRECT_POD, _CORRECT_CLAIM = "correct that, and create the pod again", "correct the claim or its template"
+_RAISE_LIMIT, _BORROW = "have an administrator raise the limit", "make it preemptible, or have the quota raised"
+_END_BEFORE = f"declare a run time that ends before {{}}, in the annotation {RUN_TIME_ANNOTATION}"
 _TERMS = {
     # Its place is decided.
     BEING_BOUND: CauseTerms("It is being bound"),
@@ -74,20 +81,20 @@ _TERMS = {
     "VolumeClaimNotFound": _mistake("Its volume claim is missing", "create the PersistentVolumeClaim"),
     "VolumeClaimUnusable": _mistake("Its volume claim cannot be used", "replace that claim or its StorageClass"),
     # Its queue.
-    OVER_LIMIT: CauseTerms("Queue at its limit", remedy="ask for less, or have an administrator raise the limit"),
-    OVER_QUOTA: CauseTerms("Queue at its quota", remedy="make it preemptible, or have the quota raised"),
+    OVER_LIMIT: CauseTerms("Queue at its limit", remedy=f"ask for less, or {_RAISE_LIMIT}", hint=_RAISE_LIMIT),
+    OVER_QUOTA: CauseTerms("Queue at its quota", remedy=_BORROW, hint=_BORROW),
     INVALID_QUEUE: _mistake("Its queue cannot be used", "have an administrator correct the Queue"),
     "QueuePaused": _mistake("Its queue is paused", "have an administrator resume the queue"),
     "QueueNotAllowed": _mistake("Its queue is another team's", "name a queue that your namespace may use"),
     "ClaimOfAnotherQueue": _mistake("Its claim is another queue's", "use that queue, or another claim"),
     "RunTimeTooLong": _mistake("Run time too long", "declare a shorter run time, or use another queue"),
     # What passes on a node.
-    NODE_RESERVED: CauseTerms("Room is reserved for another job"),
+    NODE_RESERVED: CauseTerms("Room is reserved for another job", hint=_END_BEFORE.format("that job starts")),
     "NodeHeldForGang": CauseTerms("The nodes are held for a gang"),
     BEING_SET_UP: CauseTerms("The nodes are being set up"),
     "NodeAvoided": CauseTerms("It has failed on the nodes"),
     "YieldingToScheduler": CauseTerms("Another scheduler comes first"),
-    "MaintenanceAhead": CauseTerms("It may not end before a maintenance"),
+    "MaintenanceAhead": CauseTerms("It may not end before a maintenance", hint=_END_BEFORE.format("the maintenance")),
     "NodeInMaintenance": CauseTerms("The nodes are in maintenance"),
     "PodAffinityMismatch": CauseTerms("No pod meets its affinity", remedy="start such a pod, or correct the term"),
     BINDS_KEEP_FAILING: CauseTerms("Its binds keep failing"),

@@ -128,7 +128,7 @@ def _first_lack(cluster: Cluster, size: TooLarge, chosen: Sequence[NodeState]) -
 
 
 def _lasting(cause: str, detail: str, needs: str = "", nodes: int = 0) -> WaitReason:
-    _, outlook, remedy = terms_of(cause, is_of_nodes=True)
+    _, outlook, remedy, _ = terms_of(cause, is_of_nodes=True)
     return WaitReason(cause=cause, detail=detail, needs=needs, nodes=nodes, outlook=outlook, remedy=remedy)
 
 

@@ -41,7 +41,8 @@ from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED, is_tied_to
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, extended_names
 from dra_scheduling.fit.plugins.device_plugin_migration import ANNOUNCED_TWICE
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
-from dra_scheduling.jobs.job import NON_PREEMPTIBLE_PRIORITY, Job
+from dra_scheduling.jobs.job import NON_PREEMPTIBLE_PRIORITY, POD_GROUP, Job, JobKey
+from dra_scheduling.jobs.members.membership import NOT_CREATED, GroupSource
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
 from dra_scheduling.jobs.remedies import (
     MissingQueue,
@@ -51,6 +52,7 @@ from dra_scheduling.jobs.remedies import (
     absent_template,
     unserved_resource,
 )
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason
 from dra_scheduling.model.pods import Pod
@@ -146,6 +148,14 @@ def in_other_shard(cluster: Cluster, pod: Pod, other_shard: OtherShardOf) -> Que
     return found and found._replace(labelled=cluster.jobs.labelled_for(pod))
 
 
+def named_missing_group(cluster: Cluster, pod: Pod) -> JobKey | None:
+    """Return the group that the pod itself names, if it does not exist. No part of the scheduler will create it."""
+    member = cluster.jobs.membership(pod)
+    if member is None or member.source is not GroupSource.USER or cluster.jobs.get(member.job) is not None:
+        return None
+    return None if cluster.jobs.job_of(pod).is_unread else member.job
+
+
 def unserved_in(cluster: Cluster, resource: str) -> UnservedResource:
     """Return the mistake for a resource that no class of the cluster serves."""
     offered = chain(*cluster.offers, *cluster.inventory.offers)
@@ -204,6 +214,10 @@ def _not_tried(cluster: Cluster, outcome: PodCondition) -> WaitReason:
         return replace(found, detail=detail, remedy=remedy)
     if found.cause == GANG_INCOMPLETE and (remedy := _above_parallelism(cluster, outcome.pod)):
         return replace(found, outlook=WaitOutlook.NEEDS_CHANGE, remedy=remedy)
+    if found.cause == NOT_CREATED and (group := named_missing_group(cluster, outcome.pod)):
+        where = f"annotation {POD_GROUP_ANNOTATION}" if group.kind == POD_GROUP else "template"
+        remedy = f"create that PodGroup, or correct its name in the pod's {where}"
+        return replace(found, outlook=WaitOutlook.NEEDS_CHANGE, remedy=remedy)
     return found
 
 
@@ -230,7 +244,7 @@ def _by_attempt(cluster: Cluster, outcome: Refused, own: Sequence[FoldedReason])
     if own and (not own[0].nodes or is_tied_to_plan(outcome)):
         return _of_pod(cluster, pod, own[0].reason, "; ".join(one.message for one in own))
     if not cluster.nodes:
-        _, outlook, remedy = terms_of(NO_NODES)
+        _, outlook, remedy, _ = terms_of(NO_NODES)
         return WaitReason(cause=NO_NODES, detail="the cluster has no nodes", outlook=outlook, remedy=remedy)
     if gang is not None and not own[1:]:
         cause = refusals.OUT_OF_BUDGET if isinstance(outcome, OutOfBudget) else GANG

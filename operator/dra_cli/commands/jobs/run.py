@@ -38,6 +38,7 @@ from dra_reports.text.near_names import unknown_name
 from dra_reports.text.subjects import ManifestSubject, subject_of
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.members.membership import NOT_CREATED
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
@@ -82,16 +83,16 @@ def _listing(snapshot: CommandSnapshot) -> Listing:
     if is_any_pending and (absence := scheduler_absence(snapshot)):
         notes.append(f"Warning: {absence}; see `dra doctor`")
     unplaced = (one.whole for one in rows if one.whole.pending and not any(each.key in places for each in one.parts))
-    in_line = (one for one in unplaced if snapshot.is_partial and not _lacks_queue(snapshot, one.key))
+    in_line = (one for one in unplaced if snapshot.is_partial and not _is_in_no_line(snapshot, one.key))
     if job := next(in_line, None):
         why = why_no_position(snapshot, Job(key=job.key, queue=job.queue))
         notes.append(f"{job.kind.lower()}/{job.name}: {why}")
     return Listing(items, table_of, notes, ["No jobs.", *notes])
 
 
-def _lacks_queue(snapshot: CommandSnapshot, key: JobKey) -> bool:
+def _is_in_no_line(snapshot: CommandSnapshot, key: JobKey) -> bool:
     written = written_reason(job_summaries(snapshot).pods_of(key))
-    return written is not None and written.reason in {NO_QUEUE, QUEUE_NOT_ALLOWED}
+    return written is not None and written.reason in {NO_QUEUE, QUEUE_NOT_ALLOWED, NOT_CREATED}
 
 
 def _wanted(snapshot: CommandSnapshot) -> list[WorkloadRow]:

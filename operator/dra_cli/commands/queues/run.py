@@ -59,7 +59,8 @@ def _listing(snapshot: CommandSnapshot) -> Listing:
     lines: dict[str, list[WaitingJob]] = {name: [] for name in labels}
     found = positions_of(snapshot)
     for one in found.jobs.values():
-        if one.position and one.job.queue in lines and arguments.namespace in {None, one.job.key.namespace}:
+        is_wanted = one.job.queue in lines and arguments.namespace in {None, one.job.key.namespace}
+        if is_wanted and not cluster.jobs.access_refusal(one.pods[0]):
             lines[one.job.queue].append(one)
     records = {key: _line_record(one, found.places.get(key), snapshot) for key, one in found.jobs.items()}
     waiting = {name: {one.job.key: one.pods for one in line} for name, line in lines.items()}
@@ -110,7 +111,7 @@ def _without_queues(snapshot: CommandSnapshot) -> Listing:
     items = {
         name: {
             "name": name,
-            "waiting": queue_tables.waiting_records(found.get(name, {})),
+            "waiting": queue_tables.waiting_records({one.job.key: one.pods for one in lines[name]}),
             "line": [records[one.job.key] for one in lines[name]],
             **({"view": write_value(viewed[name])} if name in viewed else {}),
         }

@@ -1,5 +1,7 @@
 """The summary for a user of one namespace, from what the scheduler has stored on the pod and in the QueueView."""
 
+from math import inf
+
 from dra_reports.explain.explain_pod import Explanation
 from dra_reports.explain.summary.wait_summary import (
     JUST_WAIT,
@@ -26,17 +28,18 @@ from dra_reports.snapshots.written_state import (
     written_wait,
 )
 from dra_reports.status.group_status import PENDING
-from dra_reports.waits.causes import BEING_BOUND, GANG, INSUFFICIENT, plain_reason
+from dra_reports.waits.causes import BEING_BOUND, OF_ROOM, plain_reason, terms_of
 from dra_reports.waits.phrases import sentence_of
-from dra_scheduling.allocation.refusals import NOT_ENOUGH
 from dra_scheduling.basics.refusals import did_you_mean
+from dra_scheduling.blocked.reasons import REASONS
+from dra_scheduling.charges.queue_limits import OVER_LIMIT
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
-from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
+from dra_scheduling.model.crds.queue_views import ViewedQueue, ViewedResource
+from dra_scheduling.model.pods import NodeAffinity, Pod
+from dra_scheduling.queues.amounts import GPU, INFINITE, figure
 from dra_scheduling.queues.queue_tree import INVALID_QUEUE
 from dra_scheduling.queues.quota_waits import QuotaWaitCause
-
-_OF_ROOM = (NOT_ENOUGH, INSUFFICIENT, GANG, NODE_RESERVED)
 
 
 def stored_summary(snapshot: Snapshot, found: Explanation) -> WaitSummary:
@@ -49,7 +52,8 @@ def stored_summary(snapshot: Snapshot, found: Explanation) -> WaitSummary:
     start, step = start_in_line(line) if line else f"{UNKNOWN_START}; {why_no_position(snapshot, job)}", why.remedy
     name, queue = job.charged_queue if has_queues(snapshot) else "", published_queue(snapshot, job)
     listed = published(snapshot).jobs.get(job.key)
-    above = listed.above_quota if listed and why.can_wait and why.cause not in PLACED else ""
+    lacks_place = why.can_wait and why.cause not in PLACED and why.cause not in REASONS
+    above = listed.above_quota if listed and lacks_place else ""
     is_expected = bool(line and line.expected_start)
     if why.cause in PLACED:
         start = start if is_expected else ONCE_READY if why.cause == NOMINATED else ONCE_FREE
@@ -60,9 +64,8 @@ def stored_summary(snapshot: Snapshot, found: Explanation) -> WaitSummary:
         step = JUST_WAIT
     elif why.within_quota in QuotaWaitCause:
         step = QuotaWaitCause(why.within_quota).remedy
-    elif above and why.cause in _OF_ROOM:
-        smaller = "" if queue and queue.quota == "0" else "ask for less at once, or "
-        step = f"to start sooner, {smaller}have an administrator raise the quota"
+    may_hint = lacks_place and step in {"", JUST_WAIT}
+    hint = _hint(pod, why.cause, queue, needs_quota=bool(above) and not is_expected) if may_hint else ""
     message = written.message if (written := written_reason([pod])) else ""
     details = (
         "" if message == why.detail else cluster.jobs.named(with_known_names(snapshot, message), pod.key.namespace)
@@ -73,7 +76,28 @@ def stored_summary(snapshot: Snapshot, found: Explanation) -> WaitSummary:
         reason=why.cause,
         start=start,
         first_step=step,
+        hint=hint and f"it may help to {hint}",
         above_quota=above,
         queue=f"{name}, which {use_text(queue)}" if name and queue and queue.quota else name,
         details=details,
     )
+
+
+def _hint(pod: Pod, cause: str, queue: ViewedQueue | None, *, needs_quota: bool) -> str:
+    """Return the cause's hint, with what the figures of the queue add to it."""
+    hint, models = terms_of(cause).hint, queue.device_resources if queue else ()
+    if needs_quota and cause in OF_ROOM:
+        # Within its quota a smaller job reclaims, so it needs no free device. The job may depend on any of the quotas.
+        has_room = queue and all(_left(one, one.quota) >= 1 for one in (queue, *models))
+        return f"{'ask for less at once, or to ' if has_room else ''}have an administrator raise the quota"
+    may_name_model = (
+        pod.spec.node_selector or pod.spec.affinity.node_affinity != NodeAffinity() or pod.spec.resource_claims
+    )
+    if cause == OVER_LIMIT and may_name_model and queue and _left(queue, queue.limit) >= 1:
+        is_of_model = any(_left(one, one.limit) < _left(queue, queue.limit) for one in models)
+        return f"ask for another model, or to {hint}" if is_of_model else hint
+    return hint
+
+
+def _left(used: ViewedQueue | ViewedResource, bound: str) -> float:
+    return inf if bound == figure(GPU, INFINITE) else float(bound or 0) - float(used.allocated or 0)

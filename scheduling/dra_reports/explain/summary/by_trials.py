@@ -213,7 +213,8 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
     if awaits_node_for_victims(cluster, cluster.jobs.job_of(found.pod)):
         start = "once the new nodes of its gang are ready, and victims have made room for the rest"
     summary = WaitSummary(subject="", cause=cause, reason=why.cause, start=start, first_step=step)
-    if not (will_evict or found.reasons or start in STARTS.values()):
+    is_blocked = any(one.reason not in OF_LIMITS for one in found.reasons)
+    if not (will_evict or is_blocked or start in STARTS.values()):
         summary = replace(summary, above_quota=above_quota_text(cluster, found.pod))
     return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort, found.line)
 

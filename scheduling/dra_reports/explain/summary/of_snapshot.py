@@ -24,7 +24,9 @@ from dra_reports.explain.summary.wait_summary import (
 from dra_reports.explain.workload_pods import ignored_keys
 from dra_reports.snapshots.known_uids import with_known_names
 from dra_reports.snapshots.snapshot import Snapshot
-from dra_reports.waits.verdicts import in_other_shard
+from dra_reports.waits.verdicts import in_other_shard, named_missing_group
+from dra_scheduling.basics.refusals import did_you_mean
+from dra_scheduling.jobs.members.membership import NOT_CREATED
 from dra_scheduling.jobs.remedies import (
     MissingQueue,
 )
@@ -47,6 +49,9 @@ def summary_in(
         kept, eviction = explain_cache(snapshot), snapshot.settings.eviction
         summary = wait_summary(kept, found, snapshot.now, eviction, siblings=siblings, effort=effort)
         summary = replace(summary, cause=with_known_names(snapshot, summary.cause))
+    if summary.reason == NOT_CREATED and (group := named_missing_group(cluster, pod)):
+        known = (one.name for one in cluster.jobs.groups if one._replace(name=group.name) == group)
+        summary = replace(summary, cause=summary.cause + did_you_mean(group.name, known))
     # A node that a NodePool offers is not planned yet in files.
     may_search = effort > 0 and not (found.supply and not found.supply.refusals)
     summary = replace(summary, within_quota=quota_wait_of(snapshot, pod, may_search=may_search))

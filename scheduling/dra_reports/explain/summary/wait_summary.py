@@ -48,6 +48,8 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
     is_for_next_pod: bool = False
     first_step: str = ""
     no_remedy: str = ""
+    hint: str = ""
+    """For a user for whom no remedy can be tried: what may let the job start sooner."""
     note: str = ""
     warnings: tuple[str, ...] = ()
     within_quota: QuotaWait | None = None
@@ -80,6 +82,8 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
             yield step, self.first_step
         for number, one in enumerate(self.remedies):
             yield "Or" if number else "For the next pod" if self.is_for_next_pod else label, one.text
+        if self.hint:
+            yield "To start sooner", self.hint
         if self.no_remedy:
             yield "Would help", self.no_remedy
         if self.note:
