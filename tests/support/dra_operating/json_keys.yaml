@@ -184,7 +184,7 @@ dra explain:
     shard: In a cluster with shards, that of the pod.
     partial, condition: Only for a user of one namespace. `partial` is true, and `condition` has the `reason` and `message` that the scheduler wrote on the pod.
     devices: [What a bound pod has., commands.explain.json_output:_held]
-    wait: ["The short answer. `reason` is the [reason](messages.md#why-a-pod-waits) that `dra jobs` has, and `fitsOn` names nodes that would take it now. Its `remedies` were tried. `details` and `queue` are for a user of one namespace.", dra_reports.explain.summary.wait_summary:WaitSummary, remedies=dra_reports.explain.advice:Remedy]
+    wait: ["The short answer. `reason` is the [reason](messages.md#why-a-pod-waits) that `dra jobs` has, and `fitsOn` names nodes that would take it now. Its `remedies` were tried. `details`, `queue` and the untried `hint` are for a user of one namespace.", dra_reports.explain.summary.wait_summary:WaitSummary, remedies=dra_reports.explain.advice:Remedy]
     reasons: [What keeps the pod from every node., commands.explain.json_output:reasons_in_plain_values]
     remedies: Hints that were not tried.
     line: ["Its position, except in a simulation. `start` is the expected start in words.", dra_reports.explain.position_rows:PositionRow]
