@@ -4,7 +4,7 @@ shows: a pending pod's message counts each reason over the nodes
 pending:
   picky:
     message: ["0/5 nodes fit", "on 1: node(s) were unschedulable", "example.com/reserved=yes:NoSchedule", "nodeSelector disk=fast", "Insufficient memory, needs 32Gi"]
-    condition: ["0/5 nodes fit", "Insufficient memory, needs 32Gi", "on 1 node: node(s) were unschedulable", "waiting for other jobs does not help"]
+    condition: ["0/5 nodes fit: on 1: node(s) were unschedulable", "example.com/reserved=yes:NoSchedule", "Insufficient memory, needs 32Gi"]
     reasons: {NodeUnschedulable: 1, UntoleratedTaint: 1, NodeSelectorMismatch: 2, InsufficientResource: 1}
 ---
 apiVersion: v1

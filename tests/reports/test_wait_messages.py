@@ -140,7 +140,7 @@ def test_a_recording_has_no_short_forms():
 
 
 def test_a_search_that_gave_up_names_no_steps():
-    cluster = cluster_of({"nodes": NODES, "pods": {"p": {"gpus": 5}}})
+    cluster = cluster_of({"nodes": {"n": {"gpus": 4}}, "pods": {"old": {"gpus": 4, "runs": "n"}, "p": {"gpus": 4}}})
     outcome, _ = allocate(cluster, *cluster.pending(), SearchBudget())
     query = present_class(cluster, outcome.pod).needs.on(frozenset(), cluster.classes).query
 
@@ -150,7 +150,8 @@ def test_a_search_that_gave_up_names_no_steps():
 
 
 def test_pods_whose_rarest_reasons_differ_do_not_share_a_message():
-    world = VictimWorld(objects_of({"nodes": NODES, "pods": {"a": {"gpus": 5}, "b": {"gpus": 5}}}))
+    pods = {"old": {"gpus": 4, "runs": "n"}, "a": {"gpus": 4}, "b": {"gpus": 4}}
+    world = VictimWorld(objects_of({"nodes": {"n": {"gpus": 4}}, "pods": pods}))
     often = [FoldedReason(reason="UntoleratedTaint", message=f"taint {one}", nodes=9) for one in range(SHOWN_REASONS)]
     refused = []
     for one, name in zip((one for each in world.run() for one in each.conditions), ("cpu", "memory"), strict=True):

@@ -35,7 +35,8 @@ LESS, CORDONED = "ask for less, or for other hardware", "node(s) were unschedula
 
 
 def facts(reason):
-    return reason.cause, reason.needs, reason.nodes, reason.detail, reason.outlook, reason.remedy
+    detail = "; ".join(filter(None, (reason.detail, reason.instead)))
+    return reason.cause, reason.needs, reason.nodes, detail, reason.outlook, reason.remedy
 
 
 def with_a_mistyped_selector(stuck):
@@ -368,11 +369,11 @@ def test_waiting_may_help_until_cluster_autoscaler_has_refused_the_pod(reason, o
 
 
 def test_the_name_of_a_namespace_is_not_suggested_as_a_label():
-    pods = {"p": {"spec": {"nodeSelector": {"tenant": "acme-se"}}}}
+    pods = {"p": {"spec": {"nodeSelector": {"tenant": "acme"}}}}
     cluster = cluster_of({"nodes": {"a": {"labels": {"tenant": "acme-secret"}}}, "pods": pods})
     cluster.apply(read_as(Namespace, {"metadata": {"name": "acme-secret"}}))
 
-    assert unsuited_nodes(cluster, cluster.pending()[0], frozenset()).detail == "no node has the label tenant=acme-se"
+    assert line_of(unsuited_nodes(cluster, cluster.pending()[0], frozenset())) == "no node has the label tenant=acme"
 
 
 def test_a_heartbeat_keeps_the_count_of_empty_nodes():

@@ -19,7 +19,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.hosts.evaluation import detours, evaluate_host, volume_variants
 from dra_scheduling.provisioning.hosts.instance_types_host import InstanceTypesHost, conflicts
 from dra_scheduling.provisioning.hosts.new_hosts import LIMIT_REACHED
-from dra_scheduling.provisioning.hosts.refusals import REQUIREMENTS_CONFLICT, values_text
+from dra_scheduling.provisioning.hosts.refusals import REQUIREMENTS_CONFLICT, had_text, values_text
 from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.offering_backoff import TypeBackoffs, refusal_of
@@ -291,7 +291,7 @@ def _price(view: TypeView) -> tuple[bool, float, str]:
 
 
 def _conflict(who: str, wanted: Requirement, other: str, known: Requirement) -> Refusal:
-    return _refusal(REQUIREMENTS_CONFLICT, f"{who} {wanted.key} {values_text(wanted)}, {other} {values_text(known)}")
+    return _refusal(REQUIREMENTS_CONFLICT, f"{who} {wanted.key} {values_text(wanted)}, {other} {had_text(known)}")
 
 
 def _refusal(reason: str, message: str, found: int | None = None) -> Refusal:

@@ -27,8 +27,11 @@ from dra_reports.waits.verdicts import (
     WaitVerdict,
     in_other_shard,
     lost_to_maintenance,
+    may_pass,
     nearest_reason,
     own_reasons,
+    refused_member,
+    shortage_of,
     unserved,
     unserved_in,
     verdict_on,
@@ -45,7 +48,6 @@ from dra_scheduling.disruption import Stay
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_ON_NODE, NOT_SERVED
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.empty_nodes import shape_of
-from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
@@ -173,8 +175,9 @@ def wait_text(
     def named(text: str) -> str:
         return text and cluster.jobs.named(hidden(text), pod.metadata.namespace, first.reason if first else "")
 
-    texts = (shortened(named(one), LONGEST_MESSAGE) for one in (verdict.reason.detail, verdict.reason.no_new_node))
-    reason = replace(verdict.reason, detail=next(texts), no_new_node=next(texts))
+    whole = verdict.reason.detail, verdict.reason.instead, verdict.reason.no_new_node
+    detail, instead, no_new_node = (shortened(named(one), LONGEST_MESSAGE) for one in whole)
+    reason = replace(verdict.reason, detail=detail, instead=instead, no_new_node=no_new_node)
     if isinstance(outcome, Refused):
         return _of_refusal(cluster, _with_names(outcome, named), verdict._replace(reason=reason), hidden)
     text = named(verdict.reason.detail)
@@ -244,7 +247,7 @@ def _clauses(cluster: Cluster, outcome: Refused, verdict: WaitVerdict) -> Iterat
     remark, of_plan = refused_plan(outcome)
     yield from _of_new_nodes(remark.text, of_plan) if remark else ()
     if verdict.reason.outlook is WaitOutlook.NEEDS_OTHER_NODES and not mistake:
-        yield Clause([Form(Keep.OTHER_CAUSE, "waiting for other jobs does not help")])
+        yield Clause([Form(Keep.EVICTIONS, "waiting for other jobs does not help")])
     # Until when room is held is less important than the figures of the cause.
     yield from (Clause([*_in_part(one.forms[0], Keep.CAUSE), Form(Keep.OTHER_CAUSE, one.forms[-1])]) for one in holds)
     reserved = (Form(Keep.DETAIL, one.forms[-1]) for one in parts[RemarkKind.RESERVED])
@@ -264,7 +267,9 @@ def _clauses(cluster: Cluster, outcome: Refused, verdict: WaitVerdict) -> Iterat
     yield Clause([Form(Keep.ESSENTIAL, mistake.remedy)] if mistake else _POINTER)
 
 
-def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason]) -> Iterator[Clause]:
+def _causes(
+    cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason], main: FoldedReason | None = None
+) -> Iterator[Clause]:
     lead, gang = f"{_AT_ITS_LIMIT}: " if isinstance(outcome, OutOfBudget) else "", outcome.gang
     if gang is not None:
         job = cluster.jobs.name_of(cluster.jobs.job_of(outcome.pod).key).short
@@ -285,20 +290,32 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
     elif not reasons[0].nodes or is_tied_to_plan(outcome):
         yield from (Clause(_forms(one, Keep.ESSENTIAL), lead) for one in reasons)
     else:
-        lead += f"0/{len(cluster.nodes)} nodes fit: "
-        nearest = nearest_reason(reasons)
-        has_devices = any(one.reason in OF_DEVICES or _is_served_elsewhere(cluster, one) for one in reasons)
-        closed = next((one for one in reasons if one.reason in OF_MAINTENANCE), None)
-        for place, one in sorted(enumerate(reasons), key=lambda one: _order(one[1], has_devices=has_devices)):
-            if _is_served_elsewhere(cluster, one):
-                plain = replace(one, message=f"{NOT_ON_NODE} {one.facts.resource}")
-                yield _on_nodes(plain, Keep.ESSENTIAL if one is nearest else Keep.REST, lead)
-            elif one is closed and one is not nearest:
-                # However few these nodes are, their devices may be idle.
-                yield _on_nodes(one, Keep.FIGURES, lead)
-            elif one is nearest or place < SHOWN_REASONS:
-                rank = Keep.FIGURES if one.facts.cause and not has_devices else _rank_of_other(one, place)
-                yield _on_nodes(one, Keep.ESSENTIAL if one is nearest else rank, lead)
+        yield from _of_nodes(cluster, reasons, main or nearest_reason(reasons), lead, is_main_first=main is not None)
+
+
+def _of_nodes(
+    cluster: Cluster,
+    reasons: Sequence[FoldedReason],
+    main: FoldedReason | None,
+    lead: str = "",
+    *,
+    is_main_first: bool = False,
+) -> Iterator[Clause]:
+    """Yield what the nodes have said. Only the `main` reason is sure to be kept."""
+    lead += f"0/{len(cluster.nodes)} nodes fit: "
+    has_devices = any(one.reason in OF_DEVICES or _is_served_elsewhere(cluster, one) for one in reasons)
+    closed = next((one for one in reasons if one.reason in OF_MAINTENANCE), None)
+    ordered = sorted(enumerate(reasons), key=lambda one: _order(one[1], has_devices=has_devices))
+    for place, one in sorted(ordered, key=lambda one: is_main_first and one[1] is not main):
+        if _is_served_elsewhere(cluster, one):
+            plain = replace(one, message=f"{NOT_ON_NODE} {one.facts.resource}")
+            yield _on_nodes(plain, Keep.ESSENTIAL if one is main else Keep.REST, lead)
+        elif one is closed and one is not main:
+            # However few these nodes are, their devices may be idle.
+            yield _on_nodes(one, Keep.FIGURES, lead)
+        elif one is main or place < SHOWN_REASONS:
+            rank = Keep.FIGURES if one.facts.cause and not has_devices else _rank_of_other(one, place)
+            yield _on_nodes(one, Keep.ESSENTIAL if one is main else rank, lead)
 
 
 def _gist_of_gang(gang: GangRefusal, reason: FoldedReason) -> str:
@@ -308,24 +325,48 @@ def _gist_of_gang(gang: GangRefusal, reason: FoldedReason) -> str:
 
 
 def _of_count(cluster: Cluster, outcome: Refused, reason: WaitReason, own: Sequence[FoldedReason]) -> Iterator[Clause]:
-    """Yield what the nodes have said, and what they would lack even if they were empty, unless they have said that."""
-    of_nodes = [one for one in own[bool(outcome.gang) :] if one.nodes and one.reason != NODE_RESERVED]
-    is_said = bool(of_nodes) and len(of_nodes) == len(own) - bool(outcome.gang)
-    if is_said:
-        nearest = nearest_reason(of_nodes)
-        # The count's line about some nodes stands for what these have said.
-        counted = reason.cause if reason.nodes and nearest.reason != reason.cause else ""
-        yield from _causes(cluster, outcome, [one for one in own if one.reason != counted])
-        if reason.cause == TOO_LARGE and reason.needs and nearest.facts.wanted:
+    """Yield the cause that holds even on empty nodes, and then what else the nodes have said that matters."""
+    of_gang = own[: bool(outcome.gang)]
+    of_nodes = [one for one in own[len(of_gang) :] if one.nodes and one.reason != NODE_RESERVED]
+    # Whoever holds or reserves room, or shares its queue, is not to blame.
+    is_said = bool(of_nodes) and len(of_nodes) == len(own) - len(of_gang)
+    main = _same_cause(cluster, outcome, reason, of_nodes) if is_said else None
+    # Beside closed nodes, a lack of room may be why the others are no way out.
+    kept = [
+        one
+        for one in of_nodes
+        if one is main
+        or (one.reason not in (reason.cause, *OF_LIMITS) and (reason.nodes or one.facts.cause or not may_pass(one)))
+    ]
+    if main:
+        yield from _causes(cluster, outcome, [*of_gang, *kept], main)
+        if reason.cause == TOO_LARGE:
             yield Clause([Form(Keep.ESSENTIAL, reason.detail)])
-        elif nearest.reason != reason.cause or not (reason.nodes or reason.cause in (*NOT_WANTED, refusals.NO_MATCH)):
-            yield Clause(_in_part(line_of(reason), Keep.ESSENTIAL))
     else:
-        # Whoever holds or reserves room, or shares its queue, is not to blame.
         job = cluster.jobs.name_of(cluster.jobs.job_of(outcome.pod).key).short if outcome.gang else ""
-        yield Clause(_in_part(line_of(reason), Keep.ESSENTIAL), job and f"{job}: ")
-        yield from (Clause(_forms(one, Keep.OTHER_CAUSE)) for one in own if one.reason in OF_LIMITS)
+        yield Clause(_in_part(line_of(replace(reason, instead="")), Keep.ESSENTIAL), job and f"{job}: ")
+    if reason.instead:
+        yield Clause([Form(Keep.OTHER_CAUSE, reason.instead)])
+    if not is_said:
+        yield from (Clause(_forms(one, Keep.OTHER_CAUSE)) for one in own if one.reason in OF_LIMITS and not one.nodes)
+    elif not main:
+        yield from _of_nodes(cluster, kept, None)
     yield from _of_faulty_nodes(cluster, outcome)
+
+
+def _same_cause(
+    cluster: Cluster, outcome: Refused, reason: WaitReason, said: Sequence[FoldedReason]
+) -> FoldedReason | None:
+    """Return the reason of some nodes that can stand for the counted cause."""
+    if outcome.gang and outcome.gang.obstacle.kind is not ObstacleKind.NODES:
+        return None
+    nearest = nearest_reason(said)
+    if reason.cause == TOO_LARGE:
+        short = shortage_of(cluster, refused_member(cluster, outcome), nearest, said)
+        return nearest if short and reason.needs and short.needs == reason.needs else None
+    if nearest.reason == reason.cause and (reason.nodes or reason.cause in (*NOT_WANTED, refusals.NO_MATCH)):
+        return nearest
+    return next((one for one in said if (one.message, one.nodes) == (reason.detail, reason.nodes)), None)
 
 
 def _of_faulty_nodes(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
@@ -335,8 +376,7 @@ def _of_faulty_nodes(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
     if cluster.faults.nodes:
         job, is_counted = cluster.jobs.job_of(outcome.pod), obstacle.kind is ObstacleKind.ROOM
         lacking = obstacle.wanted - obstacle.pods if is_counted else job.root.lacking(cluster.jobs.counts(job))
-        member = cluster.pod(ObjectKey(outcome.pod.key.namespace, obstacle.member)) or outcome.pod
-        if names := lost_to_faults(cluster, member, max(lacking, 1)):
+        if names := lost_to_faults(cluster, refused_member(cluster, outcome), max(lacking, 1)):
             text = faulty_nodes_text(cluster, names)
             yield Clause(
                 [Form(Keep.CAUSE, text), Form(Keep.FIGURES, f"{text}: repair {'them' if names[1:] else 'it'}")]

@@ -23,6 +23,7 @@ NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch"
 OF_DEVICES = (refusals.NOT_ENOUGH, refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL)
 OF_ROOM = (refusals.NOT_ENOUGH, INSUFFICIENT, GANG, NODE_RESERVED, "NodeHeldForGang", "NoSharedDevice", "TooManyPods")
 """The causes that pass when other pods leave their nodes."""
+WITHOUT_DEVICES = (refusals.NO_MATCH, NOT_SERVED)
 OF_MAINTENANCE = ("MaintenanceAhead", "NodeInMaintenance")
 
 
@@ -77,7 +78,7 @@ _TERMS = {
     "InvalidPodRule": _mistake("One of its rules is invalid", _CORRECT_POD),
     "PodGroupInvalid": _mistake("Its PodGroup is invalid", "correct the PodGroup"),
     "SubGroupUnknown": _mistake("Its subgroup does not exist", "name a subgroup of the PodGroup"),
-    "TopologyUnknown": _mistake("Its topology does not exist", "name a Topology and a level that exist"),
+    "TopologyUnknown": _mistake("Unknown topology or level", "name a Topology and a level that exist"),
     "VolumeClaimNotFound": _mistake("Its volume claim is missing", "create the PersistentVolumeClaim"),
     "VolumeClaimUnusable": _mistake("Its volume claim cannot be used", "replace that claim or its StorageClass"),
     # Its queue.

@@ -80,15 +80,20 @@ def gang_text(refusal: GangRefusal, need: str) -> str:
 
 def line_of(reason: WaitReason) -> str:
     """Return the cause with its figures, for a row of a list."""
+    detail = "; ".join(filter(None, (reason.detail, reason.instead)))
     if reason.needs:
-        return f"needs {reason.needs}; {reason.detail}"
-    return f"on {counted(reason.nodes, 'node')}: {reason.detail}" if reason.nodes else reason.detail
+        return f"needs {reason.needs}; {detail}"
+    return f"on {counted(reason.nodes, 'node')}: {detail}" if reason.nodes else detail
 
 
 def sentence_of(reason: WaitReason, who: str) -> str:
     """Return the cause with its figures, about a job whose pending pods are called `who`."""
+    line = line_of(reason)
     if reason.needs:
-        return f"{who} {line_of(reason)}"
-    return (
-        f"no node takes {'its pods' if who == EACH_POD else who}; {line_of(reason)}" if reason.nodes else reason.detail
-    )
+        return f"{who} {line}"
+    return f"no node takes {'its pods' if who == EACH_POD else who}; {line}" if reason.nodes else line
+
+
+def followed_by(text: str, sentence: str) -> str:
+    """Return a text, which may end in a question, with another sentence if there is one."""
+    return f"{text}{'' if text.endswith('?') else '.'} {sentence}" if sentence else text

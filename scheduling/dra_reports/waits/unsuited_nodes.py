@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from dra_reports.text.blocks import counted
 from dra_reports.waits.causes import BEING_SET_UP, FAULTY, NOT_WANTED, TOO_LARGE, terms_of
+from dra_reports.waits.existing_values import in_place_of, names_hardware
 from dra_reports.waits.phrases import NO_SUCH_DEVICE, asked_devices, models_named, on_one_node
 from dra_scheduling.allocation import refusals
 from dra_scheduling.basics.mappings import keep_bounded
@@ -15,8 +16,6 @@ from dra_scheduling.basics.refusals import Refusal, did_you_mean
 from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.blocked.reasons import LABEL_MISSING
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.devices.device_criteria import Selection
-from dra_scheduling.devices.product_names import device_model
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED
 from dra_scheduling.fit.plugins.node_unschedulable import window_refusal
 from dra_scheduling.fit.rules import static_refusals
@@ -36,7 +35,6 @@ from dra_scheduling.model.node_faults import mark_text
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.node_state import NodeState
 
-SIMILAR = 0.6
 _OF_CONDITIONS = frozenset(
     f"node.kubernetes.io/{one}"
     for one in ("not-ready", "unreachable", "network-unavailable", "disk-pressure", "memory-pressure", "pid-pressure")
@@ -87,7 +85,8 @@ def _why(cluster: Cluster, size: TooLarge) -> WaitReason | None:
     ]
     if not chosen:
         first = next(one for one in next(iter(refused.values())) if one.reason in NOT_WANTED)
-        return _lasting(first.reason, _lack_of_labels(cluster, member) or first.message)
+        detail, instead = _lack_of_labels(cluster, member)
+        return replace(_lasting(first.reason, detail or first.message), instead=instead)
     selected = len(chosen)
     if labels := size.question.labels:
         chosen = [one for one in chosen if path_of(cluster, labels, one.node.name)]
@@ -165,19 +164,21 @@ def _closed(found: Sequence[Refusal], size: TooLarge) -> WaitReason:
     return _lasting(cause, f"on {counted(nodes, 'node')}: {text}; {others}")
 
 
-def _lack_of_labels(cluster: Cluster, pod: Pod) -> str:
-    """Return the first label that the pod requires and no node has, with the one that it may be a misspelling of."""
+def _lack_of_labels(cluster: Cluster, pod: Pod) -> tuple[str, str]:
+    """Return the first label that the pod requires and no node has, and what nodes have in its place."""
     required = pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution
     terms = required.node_selector_terms if required and len(required.node_selector_terms) == 1 else ()
     asked = [(one.key, one.values) for term in terms for one in term.match_expressions if one.operator == "In"]
     labels = [one.node.metadata.labels for one in cluster.nodes.values()]
     for key, wanted in (*((key, (value,)) for key, value in pod.spec.node_selector.items()), *asked):
-        if (values := {one[key] for one in labels if key in one}).isdisjoint(wanted) and wanted:
+        if (values := Counter(one[key] for one in labels if key in one)).keys().isdisjoint(wanted) and wanted:
+            is_public = names_hardware(key)
             # A value may be the name of another team.
-            known = (one for one in values if one not in cluster.namespaces)
-            near = did_you_mean(wanted[0], known, SIMILAR) if values else did_you_mean(key, set[str]().union(*labels))
-            return f"no node has the label {key}={' or '.join(wanted)}{near}"
-    return ""
+            known = Counter({one: count for one, count in values.items() if is_public or one not in cluster.namespaces})
+            near = "" if values else did_you_mean(key, set[str]().union(*labels)).removeprefix("; ")
+            lack = f"no node has the label {key}={' or '.join(wanted)}"
+            return lack, near or in_place_of(wanted[0], known, is_public=is_public)
+    return "", ""
 
 
 def _amount_on(cluster: Cluster, state: NodeState, demand: LeastAmount) -> int:
@@ -196,9 +197,7 @@ def _lack(cluster: Cluster, pod: Pod, demand: LeastAmount, largest: int) -> Wait
         return _lasting(TOO_LARGE, f"{which} has more than {most}", on_one_node(need))
     if is_elsewhere:
         return _lasting(refusals.NO_MATCH, f"{which} has such a device", need)
-    if demand.devices is None:
-        return _lasting(NOT_SERVED, NO_SUCH_DEVICE, need)
-    return _lasting(refusals.NO_MATCH, NO_SUCH_DEVICE + _near_model(cluster, demand.devices), need)
+    return _lasting(NOT_SERVED if demand.devices is None else refusals.NO_MATCH, NO_SUCH_DEVICE, need)
 
 
 def _joint_lack(cluster: Cluster, asked: JointRequests, chosen: Sequence[NodeState]) -> WaitReason:
@@ -226,16 +225,3 @@ def _joint_lack(cluster: Cluster, asked: JointRequests, chosen: Sequence[NodeSta
 
 def _has_shares(cluster: Cluster, nodes: Sequence[NodeState]) -> bool:
     return any(pool.shareable for one in nodes for pool in cluster.pools.on_node(one.place))
-
-
-def _near_model(cluster: Cluster, selection: Selection) -> str:
-    """Return the end of a text with the model that the selectors may mean, else nothing."""
-    if not (asked := " ".join(models_named(" ".join(one.source for one in selection.programs)))):
-        return ""
-    pools = {pool for node in cluster.nodes.values() for pool in cluster.pools.on_node(node.place)}
-    slices = (
-        view.indexed_slice for pool in pools if selection.may_select(pool.key.driver) for view in pool.slice_views
-    )
-    models = sorted({device_model(device.attributes)[0] for one in slices for device in one.devices} - {"", asked})
-    longer = [one for one in models if asked.casefold() in one.casefold()]
-    return did_you_mean(asked, longer or models, 0 if longer else SIMILAR)

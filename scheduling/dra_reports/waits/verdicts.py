@@ -18,10 +18,12 @@ from dra_reports.waits.causes import (
     NOT_WANTED,
     OF_DEVICES,
     OF_MAINTENANCE,
+    WITHOUT_DEVICES,
     cause_named,
     plain_reason,
     terms_of,
 )
+from dra_reports.waits.existing_values import other_models
 from dra_reports.waits.new_nodes import with_new_nodes
 from dra_reports.waits.phrases import WHERE_IT_MAY_RUN, asked_devices, free_text, gang_text, on_one_node
 from dra_reports.waits.unsuited_nodes import closed_by_maintenance, needed_in_maintenance, unsuited_nodes
@@ -65,12 +67,11 @@ from dra_scheduling.state.node_failures import BINDS_KEEP_FAILING
 OtherShardOf = Callable[[str], QueueInOtherShard | None]
 OF_LIMITS = frozenset({OVER_LIMIT, OVER_QUOTA})
 _OF_ROOM = dict.fromkeys((*OF_DEVICES, NODE_RESERVED), 3) | {INSUFFICIENT: 2, "TooManyPods": 2}
-_WITHOUT_DEVICES = (refusals.NO_MATCH, NOT_SERVED)
 _CLOSED = ("UntoleratedTaint", "NodeUnschedulable", "NodeFaulty", *NOT_WANTED)
 _NEARNESS = (
     _OF_ROOM
     | dict.fromkeys((*OF_LIMITS, ANNOUNCED_TWICE), 4)
-    | dict.fromkeys(_WITHOUT_DEVICES, 0)
+    | dict.fromkeys(WITHOUT_DEVICES, 0)
     | {"UntoleratedTaint": -1}
     | dict.fromkeys(NOT_WANTED, -2)
 )
@@ -108,7 +109,10 @@ def verdict_on(cluster: Cluster, outcome: PodCondition, other_shard: OtherShardO
     if proof and outcome.gang and outcome.gang.later:
         # The figures may be about pods that the user cannot see.
         proof = replace(proof, detail=f"{proof.detail} ({outcome.gang.with_later})")
-    found = _with_notes(with_new_nodes(cluster, outcome, proof or found), outcome)
+    found = proof or found
+    if found.cause == refusals.NO_MATCH:
+        found = replace(found, instead=other_models(cluster, refused_member(cluster, outcome), said))
+    found = _with_notes(with_new_nodes(cluster, outcome, found, said), outcome)
     return WaitVerdict(found, proof is not None and proof.cause == found.cause)
 
 
@@ -126,17 +130,23 @@ def own_reasons(outcome: Refused) -> Sequence[FoldedReason]:
     return outcome.reasons[: len(outcome.reasons) - sum(one.reasons for one in outcome.remarks)]
 
 
+def refused_member(cluster: Cluster, outcome: Refused) -> Pod:
+    """Return the pod that the reasons are about: in a gang, that may be another member."""
+    pod, gang = outcome.pod, outcome.gang
+    return (gang and cluster.pod(ObjectKey(pod.key.namespace, gang.obstacle.member))) or pod
+
+
 def nearest_reason(reasons: Sequence[FoldedReason]) -> FoldedReason:
     """Return the reason of the nodes that come nearest to taking the pod."""
-    return max(reasons, key=lambda one: (_may_pass(one), _NEARNESS.get(one.reason, 1), bool(one.facts.cause)))
+    return max(reasons, key=lambda one: (may_pass(one), _NEARNESS.get(one.reason, 1), bool(one.facts.cause)))
 
 
 def lost_to_maintenance(cluster: Cluster, outcome: Refused) -> str:
     """Return the nodes that a maintenance closes to a gang which has too little room on the others, else nothing."""
-    gang, pod = outcome.gang, outcome.pod
+    gang = outcome.gang
     if not cluster.maintenance.windows or gang is None or gang.obstacle.kind is not ObstacleKind.ROOM:
         return ""
-    closed = closed_by_maintenance(cluster, cluster.pod(ObjectKey(pod.key.namespace, gang.obstacle.member)) or pod)
+    closed = closed_by_maintenance(cluster, refused_member(cluster, outcome))
     most = Counter(one.message for one in closed).most_common(1)
     return "".join(f"on {counted(nodes, 'other node')}: {text}" for text, nodes in most)
 
@@ -232,8 +242,7 @@ def _above_parallelism(cluster: Cluster, pod: Pod) -> str:
 
 
 def _by_attempt(cluster: Cluster, outcome: Refused, own: Sequence[FoldedReason]) -> WaitReason:
-    pod, gang = outcome.pod, outcome.gang
-    member = (gang and cluster.pod(ObjectKey(pod.key.namespace, gang.obstacle.member))) or pod
+    pod, gang, member = outcome.pod, outcome.gang, refused_member(cluster, outcome)
     if absent := cluster.blocked.absence(pod):
         remedy = terms_of(absent.reason, is_of_nodes=True).remedy
         return WaitReason(
@@ -279,7 +288,8 @@ def _with_excess(cluster: Cluster, pod: Pod, found: WaitReason) -> WaitReason:
     )
 
 
-def _may_pass(reason: FoldedReason) -> bool:
+def may_pass(reason: FoldedReason) -> bool:
+    """Whether what some nodes have said can end without anybody changing them or the pod."""
     return not reason.is_lasting or terms_of(reason.reason, is_of_nodes=True).outlook is WaitOutlook.MAY_START
 
 
@@ -288,18 +298,20 @@ def _by_nodes(cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason]) -> Wa
         found = _mistake(NOT_SERVED, mistake)
         return replace(found, outlook=WaitOutlook.NEEDS_OTHER_NODES) if mistake.lacks_nodes else found
     nearest = nearest_reason(reasons)
-    found = _shortage(cluster, pod, nearest, reasons) or WaitReason(
+    found = shortage_of(cluster, pod, nearest, reasons) or WaitReason(
         cause=cause_named(nearest.reason), detail=in_words(nearest, Wording.NO_REQUEST), nodes=nearest.nodes
     )
     if (closed := next((one for one in reasons if one.reason in OF_MAINTENANCE), nearest)) is not nearest:
         # These nodes were not asked for their room, and may be idle.
         found = replace(found, detail=f"{found.detail}; on {counted(closed.nodes, 'other node')}: {closed.message}")
-    if _may_pass(nearest):
+    if may_pass(nearest):
         return found
     return replace(found, outlook=WaitOutlook.NEEDS_OTHER_NODES, remedy=terms_of(found.cause, is_of_nodes=True).remedy)
 
 
-def _shortage(cluster: Cluster, pod: Pod, nearest: FoldedReason, reasons: Sequence[FoldedReason]) -> WaitReason | None:
+def shortage_of(
+    cluster: Cluster, pod: Pod, nearest: FoldedReason, reasons: Sequence[FoldedReason]
+) -> WaitReason | None:
     """Return a shortage of devices or room in plain words; None where counts do not tell the story."""
     facts, free = nearest.facts, nearest.found
     where = WHERE_IT_MAY_RUN if any(one.reason in _CLOSED for one in reasons) else ""
@@ -320,7 +332,7 @@ def _shortage(cluster: Cluster, pod: Pod, nearest: FoldedReason, reasons: Sequen
 def _says_more(found: WaitReason, proof: WaitReason, reasons: Sequence[FoldedReason]) -> bool:
     """Whether the attempt knows why the devices are missing, which the count only finds to be so."""
     is_explained = found.cause == NOT_SERVED or (not found.can_wait and any(one.facts.cause for one in reasons))
-    return is_explained and proof.cause in _WITHOUT_DEVICES and (found.cause == proof.cause or not found.nodes)
+    return is_explained and proof.cause in WITHOUT_DEVICES and (found.cause == proof.cause or not found.nodes)
 
 
 def _with_notes(found: WaitReason, outcome: Refused) -> WaitReason:

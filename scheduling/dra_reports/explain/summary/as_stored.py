@@ -29,7 +29,7 @@ from dra_reports.snapshots.written_state import (
 )
 from dra_reports.status.group_status import PENDING
 from dra_reports.waits.causes import BEING_BOUND, OF_ROOM, plain_reason, terms_of
-from dra_reports.waits.phrases import sentence_of
+from dra_reports.waits.phrases import followed_by, sentence_of
 from dra_scheduling.basics.refusals import did_you_mean
 from dra_scheduling.blocked.reasons import REASONS
 from dra_scheduling.charges.queue_limits import OVER_LIMIT
@@ -72,7 +72,7 @@ def stored_summary(snapshot: Snapshot, found: Explanation) -> WaitSummary:
     )
     return WaitSummary(
         subject="",
-        cause=with_known_names(snapshot, cause + (why.no_new_node and f". No new node: {why.no_new_node}")),
+        cause=with_known_names(snapshot, followed_by(cause, why.no_new_node and f"No new node: {why.no_new_node}")),
         reason=why.cause,
         start=start,
         first_step=step,

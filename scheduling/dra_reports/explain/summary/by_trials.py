@@ -52,7 +52,7 @@ from dra_reports.status.binding_quota import above_quota_text
 from dra_reports.status.fault_messages import faulty_nodes_text, lost_to_faults
 from dra_reports.status.group_status import PENDING
 from dra_reports.waits.causes import FAULTY, OF_MAINTENANCE, plain_reason
-from dra_reports.waits.phrases import ONE_POD, line_of, sentence_of
+from dra_reports.waits.phrases import ONE_POD, followed_by, line_of, sentence_of
 from dra_reports.waits.verdicts import OF_LIMITS, verdict_on
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -130,7 +130,9 @@ def _with_supply(summary: WaitSummary, trial: JobTrial, found: Explanation, now:
     ):
         return summary
     if broken := _broken_promise(cluster, found.pod):
-        summary = replace(summary, cause=f"{summary.cause}. {broken}", start=summary.start.removesuffix(NODE_ON_OFFER))
+        summary = replace(
+            summary, cause=followed_by(summary.cause, broken), start=summary.start.removesuffix(NODE_ON_OFFER)
+        )
         if not found.supply.refusals:
             summary = replace(summary, first_step=UNTIL_GIVEN_UP, no_remedy="")
     job = cluster.jobs.job_of(found.pod)
@@ -139,7 +141,7 @@ def _with_supply(summary: WaitSummary, trial: JobTrial, found: Explanation, now:
     if (lack := no_new_node(cluster, found.supply, gang, now)) is None:
         return summary
     start = summary.start.removesuffix(NODE_ON_OFFER)
-    summary = replace(summary, cause=f"{summary.cause}. No new node: {lack.why}", start=start)
+    summary = replace(summary, cause=followed_by(summary.cause, f"No new node: {lack.why}"), start=start)
     if lack.step and not (summary.first_step or summary.remedies or (found.job and found.job.victims)):
         return replace(summary, first_step=lack.step, no_remedy="")
     return summary
@@ -247,7 +249,14 @@ def _with_findings(
 ) -> str:
     """Return the cause in a sentence, with what only asking every rule on every node shows."""
     cluster, pod, who = trial.cluster, found.pod, pods_called(trial.lead, trial.pods)
-    cause = sentence_of(why, who)
+    closed = maintenance_cause(trial)
+    values = (existing_labels(cluster, pod) or existing_values(cluster, groups)) if is_hopeless and not closed else ""
+
+    def told(reason: WaitReason) -> str:
+        # The whole list of values takes the place of the stored part of it.
+        return sentence_of(replace(reason, instead="") if values else reason, who)
+
+    cause = told(why)
     if (
         why.cause == INVALID_QUEUE
         and (mistake := missing_queue(cluster, pod))
@@ -258,14 +267,13 @@ def _with_findings(
         cause = f"{cause}. The nearest node is {node}"
     is_open = is_hopeless and why.outlook is not WaitOutlook.NEEDS_OTHER_NODES
     if is_open and (lasting := verdict_on(cluster, as_refused(cluster, pod, groups)).reason).cause != why.cause:
-        both = sentence_of(lasting, who), cause
-        cause = ". Besides, ".join(both if why.can_wait else reversed(both))
+        both = (told(lasting), cause) if why.can_wait else (cause, told(lasting))
+        cause = followed_by(both[0], f"Besides, {both[1]}")
     elif found.reasons and found.reasons[0].reason in OF_LIMITS and why.cause not in OF_LIMITS:
-        cause = f"{cause}. Besides, {reasons_text(found.reasons)}"
-    if closed := maintenance_cause(trial):
+        cause = followed_by(cause, f"Besides, {reasons_text(found.reasons)}")
+    if closed:
         cause = closed if is_hopeless or why.cause in OF_MAINTENANCE else f"{closed}. Without that room, {cause}"
-    elif is_hopeless and (values := existing_labels(cluster, pod) or existing_values(cluster, groups)):
-        cause = f"{cause}{'' if cause[-1] == '?' else '.'} {values}"
+    cause = followed_by(cause, values)
     if not found.reasons and (names := lost_to_faults(cluster, pod)):
         is_told = why.cause == FAULTY
         cause += f". Faulty: {in_short(names, SHOWN)}" if is_told else f"; {faulty_nodes_text(cluster, names)}"
@@ -278,9 +286,9 @@ def _with_remedies(
     job, room = trial.cluster.jobs.job_of(trial.lead), nearest_room(trial, groups)
     if room and room.domain and not any(one.fits for one in groups):
         nearest = f"All must be in one {level_of(job)}, and the best candidate is {room.domain}"
-        summary = replace(summary, cause=f"{summary.cause}. {nearest}")
+        summary = replace(summary, cause=followed_by(summary.cause, nearest))
     if flavor := flavor_cause(trial):
-        summary = replace(summary, cause=f"{summary.cause}. {flavor}")
+        summary = replace(summary, cause=followed_by(summary.cause, flavor))
     if (advice := tried_remedies(trial, groups, _in_time(trial, room, line))).remedies:
         return replace(summary, remedies=advice.remedies, note=advice.note, first_step="")
     if trial.pods[1:] and not job.is_gang:

@@ -37,6 +37,8 @@ class WaitReason(Value, frozen=True, kw_only=True):
     """What each pod needs, if the `detail` says how little there is of it."""
     nodes: int = 0
     """On how many nodes the `detail` holds, if it is about some of them."""
+    instead: str = ""
+    """What the cluster has in place of a label or a device that it lacks, in words."""
     outlook: WaitOutlook = WaitOutlook.MAY_START
     remedy: str = ""
     no_new_node: str = ""

@@ -75,8 +75,12 @@ def avoided(spec: HostSpec, pod: Pod) -> Refusal | None:
 def conflict_refusal(wanted: Requirement, known: Requirement) -> Refusal:
     """Return the refusal where labels of the host cannot be what the pod requires."""
     refusal = host_refusal(REQUIREMENTS_CONFLICT, f"the pod requires {wanted.key} {values_text(wanted)}")
-    has = values_text(known) if known.values or known.excludes else "none"
-    return replace(refusal, details=(f"it has {has}",))
+    return replace(refusal, details=(f"it has {had_text(known)}",))
+
+
+def had_text(known: Requirement) -> str:
+    """Return the values of a label in the words that follow "has"."""
+    return values_text(known) if known.values or known.excludes else "none"
 
 
 def values_text(requirement: Requirement) -> str:

@@ -43,6 +43,11 @@ NEVER: Json = {"name": "r", "where": ["false"]}
             "the pod requires kubernetes.io/arch arm64, it has amd64",
         ),
         (
+            {"types": {"t": {}}, "pods": {"p": {"needs": {"example.com/own": ["x"]}}}},
+            "t",
+            "the pod requires example.com/own x, it has none",
+        ),
+        (
             {"pools": {"default": {"limits": {"cpu": 4}}}, "types": {"t": {}}, "pods": {"p": {}}},
             "t",
             "the limits of the NodePool leave no room for it",
