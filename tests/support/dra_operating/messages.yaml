@@ -450,6 +450,8 @@ conditions:
       NoReading, NoData: "Unknown: Prometheus could not be read, or has no samples of one of its GPUs."
     dra-scheduler.dev/EvictionDecided:
       Stale, NeverReady, NeverStarted, DeviceFault, QueueDrained: The scheduler was about to evict it [for that cause](#why-a-pod-was-evicted).
+    dra-scheduler.dev/LastWait:
+      Stored: Its message has [the cause of the pod's last wait](#why-a-pod-waits) for `dra`. This needs no action.
     dra-scheduler.dev/MixedSchedulers:
       MixedSchedulers, Resolved: Its Kubernetes PodGroup has pods of two schedulers, or no longer has.
     dra-scheduler.dev/BindRequestsRevoked:
