@@ -383,3 +383,16 @@ def test_a_heartbeat_keeps_the_count_of_empty_nodes():
     cluster.apply(cluster.nodes["a"].node)
 
     assert unsuited_nodes(cluster, cluster.pending()[0], frozenset()) is before
+
+
+def test_waiting_may_help_while_a_pool_is_being_updated():
+    def in_part(one):
+        return replace(one, spec=replace(one.spec, pool=replace(one.spec.pool, resource_slice_count=2)))
+
+    every = objects_of({"nodes": {"a": {"gpus": 4}}, "pods": {"p": {"gpus": 1}}})
+    world = VictimWorld([in_part(one) if isinstance(one, ResourceSlice) else one for one in every])
+    (outcome,) = next(one for one in world.run() if one.conditions).conditions
+
+    found = wait_text(world.scheduler.cluster, outcome).reason
+
+    assert (found.outlook, "is being updated" in found.detail) == (MAY_START, True)

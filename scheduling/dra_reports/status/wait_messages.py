@@ -247,7 +247,7 @@ def _clauses(cluster: Cluster, outcome: Refused, verdict: WaitVerdict) -> Iterat
     remark, of_plan = refused_plan(outcome)
     yield from _of_new_nodes(remark.text, of_plan) if remark else ()
     if verdict.reason.outlook is WaitOutlook.NEEDS_OTHER_NODES and not mistake:
-        yield Clause([Form(Keep.EVICTIONS, "waiting for other jobs does not help")])
+        yield Clause([Form(Keep.REST, "waiting for other jobs does not help")])
     # Until when room is held is less important than the figures of the cause.
     yield from (Clause([*_in_part(one.forms[0], Keep.CAUSE), Form(Keep.OTHER_CAUSE, one.forms[-1])]) for one in holds)
     reserved = (Form(Keep.DETAIL, one.forms[-1]) for one in parts[RemarkKind.RESERVED])
@@ -336,6 +336,7 @@ def _of_count(cluster: Cluster, outcome: Refused, reason: WaitReason, own: Seque
         one
         for one in of_nodes
         if one is main
+        or (one.reason in OF_MAINTENANCE and reason.cause not in OF_MAINTENANCE)
         or (one.reason not in (reason.cause, *OF_LIMITS) and (reason.nodes or one.facts.cause or not may_pass(one)))
     ]
     if main:
@@ -364,6 +365,9 @@ def _same_cause(
     if reason.cause == TOO_LARGE:
         short = shortage_of(cluster, refused_member(cluster, outcome), nearest, said)
         return nearest if short and reason.needs and short.needs == reason.needs else None
+    # A constraint on an attribute that no device has. These nodes name the claim.
+    if (nearest.reason, nearest.found, reason.cause) == (refusals.CONSTRAINT, None, refusals.NO_MATCH):
+        return nearest
     if nearest.reason == reason.cause and (reason.nodes or reason.cause in (*NOT_WANTED, refusals.NO_MATCH)):
         return nearest
     return next((one for one in said if (one.message, one.nodes) == (reason.detail, reason.nodes)), None)

@@ -1,7 +1,7 @@
 """Why a job would not start even on empty nodes, by counting. A full node reports only its lack of room."""
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
@@ -16,6 +16,7 @@ from dra_scheduling.basics.refusals import Refusal, did_you_mean
 from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.blocked.reasons import LABEL_MISSING
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.pool_validity import INCOMPLETE, Pool
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED
 from dra_scheduling.fit.plugins.node_unschedulable import window_refusal
 from dra_scheduling.fit.rules import static_refusals
@@ -140,12 +141,19 @@ def _unless_lost(cluster: Cluster, found: WaitReason, nodes: Sequence[NodeState]
     return _passing(found, "have an administrator check the driver on the nodes") if is_away else found
 
 
+def is_being_updated(pools: Iterable[Pool]) -> bool:
+    """Whether slices of one of the pools are still to come."""
+    return any(one.problem and one.problem.reason == INCOMPLETE for one in pools)
+
+
 def _has_lost(cluster: Cluster, state: NodeState, resource: str) -> bool:
-    """Whether pods on the node use what it does not announce, as while its driver or device plugin restarts."""
-    pods = cluster.placements.pods_on(state.node.name)
+    """Whether the node announces only a part of its devices, as while its driver or device plugin restarts."""
+    pods, pools = cluster.placements.pods_on(state.node.name), cluster.pools.on_node(state.place)
+    if is_being_updated(one.pool for one in pools):
+        return True
     if resource:
         return any(pod_requests(one).get(resource) for one in pods)
-    return not any(one.width for one in cluster.pools.on_node(state.place)) and any(one.has_claims for one in pods)
+    return not any(one.width for one in pools) and any(one.has_claims for one in pods)
 
 
 def _why_closed(cluster: Cluster, node: Node, pod: Pod, refusal: Refusal) -> Refusal:

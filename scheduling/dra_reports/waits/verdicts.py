@@ -26,7 +26,12 @@ from dra_reports.waits.causes import (
 from dra_reports.waits.existing_values import other_models
 from dra_reports.waits.new_nodes import with_new_nodes
 from dra_reports.waits.phrases import WHERE_IT_MAY_RUN, asked_devices, free_text, gang_text, on_one_node
-from dra_reports.waits.unsuited_nodes import closed_by_maintenance, needed_in_maintenance, unsuited_nodes
+from dra_reports.waits.unsuited_nodes import (
+    closed_by_maintenance,
+    is_being_updated,
+    needed_in_maintenance,
+    unsuited_nodes,
+)
 from dra_scheduling.allocation import refusals
 from dra_scheduling.allocation.claims.validation import CLASS_MISSING
 from dra_scheduling.basics.pod_requests import pod_requests
@@ -105,7 +110,12 @@ def verdict_on(cluster: Cluster, outcome: PodCondition, other_shard: OtherShardO
     if proof is None and found.cause == GANG:
         proof = needed_in_maintenance(cluster, pod, said)
     if proof and _says_more(found, proof, own):
-        found, proof = replace(found, outlook=proof.outlook, remedy=found.remedy or proof.remedy), None
+        found, proof = (
+            replace(
+                found, outlook=proof.outlook, remedy=proof.remedy if proof.can_wait else found.remedy or proof.remedy
+            ),
+            None,
+        )
     if proof and outcome.gang and outcome.gang.later:
         # The figures may be about pods that the user cannot see.
         proof = replace(proof, detail=f"{proof.detail} ({outcome.gang.with_later})")
@@ -304,7 +314,7 @@ def _by_nodes(cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason]) -> Wa
     if (closed := next((one for one in reasons if one.reason in OF_MAINTENANCE), nearest)) is not nearest:
         # These nodes were not asked for their room, and may be idle.
         found = replace(found, detail=f"{found.detail}; on {counted(closed.nodes, 'other node')}: {closed.message}")
-    if may_pass(nearest):
+    if may_pass(nearest) or (nearest.facts.cause and is_being_updated(cluster.pools.by_key.values())):
         return found
     return replace(found, outlook=WaitOutlook.NEEDS_OTHER_NODES, remedy=terms_of(found.cause, is_of_nodes=True).remedy)
 
