@@ -396,3 +396,12 @@ def test_waiting_may_help_while_a_pool_is_being_updated():
     found = wait_text(world.scheduler.cluster, outcome).reason
 
     assert (found.outlook, "is being updated" in found.detail) == (MAY_START, True)
+
+
+def test_waiting_may_help_beside_a_node_pool_of_another_program():
+    theirs = {"spec": {"template": {"spec": {"nodeClassRef": {"group": "karpenter.example.com"}}}}}
+    pool = read(merged(write(node_pool()), theirs))
+
+    found = before_a_launch(pool, node("n", allocatable={"cpu": "4"}), cpu_pod("p", "6"))
+
+    assert (found.cause, found.outlook, found.remedy) == ("TooLarge", MAY_START, "")

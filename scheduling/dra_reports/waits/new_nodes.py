@@ -10,15 +10,18 @@ from dra_scheduling.allocation.refusals import NO_MATCH
 from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, Wording, in_words
 from dra_scheduling.basics.requirements import on_new_nodes
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.gang_health.lone_leaders import may_be_in_node_group
 from dra_scheduling.cycle.nodes.nomination_messages import BEHIND_NODES_OF_GANG, NOMINATED
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED
 from dra_scheduling.inventory.foreign_launches import NOT_TRIGGERED, TRIGGERED
+from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
 from dra_scheduling.model.metadata.wait_reason import WaitOutlook, WaitReason
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.provisioning.gangs.plan import NOT_PLANNED
 from dra_scheduling.provisioning.hosts.labels import pinned
 from dra_scheduling.provisioning.hosts.new_hosts import LIMIT_REACHED
 from dra_scheduling.provisioning.hosts.refusals import REQUIREMENTS_CONFLICT
+from dra_scheduling.provisioning.who_provisions import suits
 from dra_scheduling.state.assignments import RefusalRemark, Refused, RemarkKind
 from dra_scheduling.template_devices.placement_trials import NO_OFFERING
 
@@ -52,9 +55,10 @@ def main_obstacle(reasons: Sequence[FoldedReason]) -> FoldedReason | None:
 
 def with_new_nodes(cluster: Cluster, outcome: Refused, found: WaitReason, evaluated: Hashable) -> WaitReason:
     """Return the value with the obstacle to a launch. Without a lasting one, other nodes may yet come."""
+    if found.outlook is WaitOutlook.NEEDS_OTHER_NODES and _may_scale_up(cluster, outcome):
+        found = replace(found, outlook=WaitOutlook.MAY_START, remedy="")
     if not cluster.inventory.pools:
-        may_come = found.outlook is WaitOutlook.NEEDS_OTHER_NODES and _may_scale_up(cluster, outcome.pod)
-        return replace(found, outlook=WaitOutlook.MAY_START, remedy="") if may_come else found
+        return found
     every = refused_plan(outcome)[1]
     reasons, main = [one for one in every if one.reason != NOT_PLANNED], main_obstacle(every)
     if main and main.reason == BEHIND_NODES_OF_GANG:
@@ -90,10 +94,17 @@ def _has_type_with_labels(cluster: Cluster, pod: Pod) -> bool:
     )
 
 
-def _may_scale_up(cluster: Cluster, pod: Pod) -> bool:
-    """Whether Cluster Autoscaler shows itself by Events, and has not said that it has no node for the pod."""
-    foreign = cluster.inventory.foreign
-    return bool(foreign.events) and foreign.last_time(pod, NOT_TRIGGERED) <= foreign.last_time(pod, TRIGGERED)
+def _may_scale_up(cluster: Cluster, outcome: Refused) -> bool:
+    """Whether another program may bring a node: one with a NodePool, or Cluster Autoscaler unless it has refused."""
+    inventory, pod = cluster.inventory, outcome.pod
+    foreign = (one for one in inventory.pools.values() if one.spec.template.spec.node_class_ref.group != OWN_GROUP)
+    if any(suits(one, pod) for one in foreign if not inventory.is_delegated(one)):
+        return True
+    # On such nodes a leader starts alone, so that an autoscaler without any sign sees its workers.
+    if outcome.gang and outcome.gang.later and any(may_be_in_node_group(one.node) for one in cluster.nodes.values()):
+        return True
+    last_time = inventory.foreign.last_time
+    return bool(inventory.foreign.events) and last_time(pod, NOT_TRIGGERED) <= last_time(pod, TRIGGERED)
 
 
 def _lack(cluster: Cluster, reason: FoldedReason) -> str:

@@ -16,7 +16,8 @@ from dra_scheduling.basics.refusals import Refusal, did_you_mean
 from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.blocked.reasons import LABEL_MISSING
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.devices.pool_validity import INCOMPLETE, Pool
+from dra_scheduling.devices.node_view import PoolState
+from dra_scheduling.devices.pool_validity import INCOMPLETE
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED
 from dra_scheduling.fit.plugins.node_unschedulable import window_refusal
 from dra_scheduling.fit.rules import static_refusals
@@ -141,7 +142,7 @@ def _unless_lost(cluster: Cluster, found: WaitReason, nodes: Sequence[NodeState]
     return _passing(found, "have an administrator check the driver on the nodes") if is_away else found
 
 
-def is_being_updated(pools: Iterable[Pool]) -> bool:
+def is_being_updated(pools: Iterable[PoolState]) -> bool:
     """Whether slices of one of the pools are still to come."""
     return any(one.problem and one.problem.reason == INCOMPLETE for one in pools)
 

@@ -88,7 +88,7 @@ def _hint(pod: Pod, cause: str, queue: ViewedQueue | None, *, needs_quota: bool)
     hint, models = terms_of(cause).hint, queue.device_resources if queue else ()
     if needs_quota and cause in OF_ROOM:
         # Within its quota a smaller job reclaims, so it needs no free device. The job may depend on any of the quotas.
-        has_room = queue and all(_left(one, one.quota) >= 1 for one in (queue, *models))
+        has_room = queue and _left(queue, queue.quota) >= 1 and all(_left(one, one.quota) >= 1 for one in models)
         return f"{'ask for less at once, or to ' if has_room else ''}have an administrator raise the quota"
     may_name_model = (
         pod.spec.node_selector or pod.spec.affinity.node_affinity != NodeAffinity() or pod.spec.resource_claims

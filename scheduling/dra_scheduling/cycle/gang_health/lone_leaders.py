@@ -61,7 +61,8 @@ def _may_be_autoscaled(node: Node, now: float) -> bool:
     return is_fresh(node, now) or NODE_POOL_LABEL in node.metadata.labels
 
 
-def _may_be_in_node_group(node: Node) -> bool:
+def may_be_in_node_group(node: Node) -> bool:
+    """Whether the node may be one of Cluster Autoscaler's."""
     return bool(node.spec.provider_id) and NODE_POOL_LABEL not in node.metadata.labels
 
 
@@ -161,7 +162,7 @@ class LoneLeaders(LoopPart):
         # The leader ties such a gang to its domain, so a sign counts only if nodes are added there.
         if has_sign and (not is_pinned or all(_may_be_autoscaled(one, now) for one in nodes)):
             return not self._idles_fixed_devices(gang, now) or self._waits_in_vain(gang, now)
-        return all(map(_may_be_in_node_group, nodes)) and self._waits_in_vain(gang, now)
+        return all(map(may_be_in_node_group, nodes)) and self._waits_in_vain(gang, now)
 
     def _has_sign(self, gang: ShortGang) -> bool:
         """Whether an autoscaler is seen that may serve the later pods. Cluster Autoscaler's groups are unknown."""
