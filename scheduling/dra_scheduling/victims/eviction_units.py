@@ -9,6 +9,7 @@ import msgspec
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.membership import LAST_TASK, task_order
+from dra_scheduling.model.crds.holds import LEADER
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.harm import Harm
 from dra_scheduling.victims.lost_work import loss_of, stop_loss
@@ -253,7 +254,7 @@ def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tupl
         if one in gone or broken is job.root or (broken is None and _is_of_minimum(one, leaves[one.leaf], gone)):
             continue
         together = {one} if broken is None else {pod for leaf in broken.leaves() for pod in leaves.get(leaf.name, ())}
-        if any(occupants.cluster.jobs.is_vital(other.pod) for other in together):
+        if any(_is_indispensable(occupants, other) for other in together):
             continue
         if unbound and _relies_on_binds(job.root, Counter(counts), together - gone, unbound):
             continue
@@ -281,6 +282,11 @@ def _units_of_tree(
 
 def _in_order(pods: Iterable[Occupant]) -> tuple[Occupant, ...]:
     return tuple(sorted(pods, key=lambda x: (task_order(x.pod), x.seniority, x.pod.metadata.name)))
+
+
+def _is_indispensable(occupants: Occupants, one: Occupant) -> bool:
+    """Whether its gang needs it even outside the minimum, as it needs the place of a RayJob's submitter."""
+    return occupants.cluster.jobs.is_vital(one.pod) or (one.hold is not None and one.hold.kind == LEADER)
 
 
 def _is_of_minimum(one: Occupant, leaf: Iterable[Occupant], gone: set[Occupant]) -> bool:

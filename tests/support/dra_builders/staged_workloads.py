@@ -190,7 +190,7 @@ def _workload(api_version, kind, name, spec, said, notes):
     labels = {
         "kai.scheduler/queue": said.get("queue", "default-queue"),
         "priorityClassName": said.get("class", "usual"),
-    }
+    } | said.get("labels", {})
     return _made(api_version, kind, name, spec, labels=labels, annotations=notes, generation=1)
 
 

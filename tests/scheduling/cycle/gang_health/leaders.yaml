@@ -475,6 +475,28 @@ a RayJob's cluster starts with room for its submitter:
     it goes before an equal pod: {creates: [submitter-one], binds: submitter-one@n1, held: {}}
     its retry has the same room: {removes: [Pod/submitter-one], held: {n1: 1}}
 
+a higher priority takes a submitter's place only with its cluster:
+  world: {nodes: {n1: {gpus: 3}}}
+  workloads: {one: {kind: rayjob}}
+  steps:
+    cluster: {creates: [one-*], binds: 2 one-*, held: {n1: 1}}
+    urgent: {pods: {urgent: {priority: 75}}, seconds: 60, evicts: 2 one-*, binds: urgent@n1, held: {}}
+
+another queue reclaims a further worker, and not the submitter's place:
+  world: {nodes: {n1: {gpus: 4}}, quotas: {a: 1, b: 0}}
+  workloads: {one: {kind: rayjob, queue: b, size: 2, least: 1}}
+  steps:
+    cluster: {creates: [one-*], binds: 3 one-*, held: {n1: 1}}
+    reclaim: {pods: {owner: {queue: a}}, seconds: 60, evicts: 1 one-gpu-*, reason: Reclaim, binds: owner@n1, held: {n1: 1}}
+    submitter: {creates: [submitter-one], binds: submitter-one@n1, held: {}}
+
+a submitter's place is as protected as the minimum of a semi-preemptible cluster:
+  world: {nodes: {n1: {gpus: 3}}, quotas: {q: 3}}
+  workloads: {one: {kind: rayjob, queue: q, labels: {kai.scheduler/preemptibility: semi-preemptible}}}
+  steps:
+    cluster: {creates: [one-*], binds: 2 one-*, held: {n1: 1}}
+    urgent: {pods: {urgent: {queue: q, priority: 75}}, seconds: 60, held: {n1: 1}}
+
 the limit leaves room for a submitter, which further workers do not take:
   world: {nodes: {n1: {gpus: 8}}, quotas: {q: {quota: 4, limit: 4}}}
   workloads: {one: {kind: rayjob, queue: q, size: 3, least: 1}}
