@@ -68,6 +68,10 @@ def crashed_with_tainted(*gpus):
     return [A, node, *gang, 10, node._replace(tainted=gpus), ev.Acted("crash", "v1"), ev.Gone("v1"), 70, *stale("v0")]
 
 
+def beside_place(**terms):
+    return [*running("r", 3, **terms), ev.Held(places=(ev.Place("n", gpus=1),)), *pending("p"), ev.Stopped()]
+
+
 def roles(*started):
     leaders = (ev.Created(role, "s", role, 1, role=role) for role in started)
     return [ev.Submitted("s"), *leaders, *(ev.Bound(role, "n") for role in started)]
@@ -805,6 +809,8 @@ CASES = SERVICE_CASES | {
     "both start together": ("", [*roles("decode", "prefill"), 5, LATER]),
     "a submitter has no room beside its cluster": ("submit", [*SUBMITTING, 60, LATER]),
     "its node was cordoned": ("", [*SUBMITTING, NODE._replace(is_cordoned=True), 60, LATER]),
+    "a job waits at rest for the place of a submitter": ("", beside_place(has_submitter=True)),
+    "that place is for nobody": ("start", beside_place()),
     "a job within its quota waits for a pod without GPUs": ("strand", [*stranded(), 200, LATER]),
     "that pod is not preemptible": ("", [*stranded(priority=100), 400, ev.Stopped()]),
     "the job is above its quota": ("", [*stranded(gpus=3), 400, ev.Stopped()]),

@@ -532,6 +532,11 @@ class Books:
         """Return what the queue uses, and what it is promised."""
         return self.used(queue, model) + gpus(self.below(queue, self.promised, model))
 
+    def lacks_submitter(self, job: ev.Submitted) -> bool:
+        """Whether it is a RayJob whose submitter is yet to come."""
+        made = (pod.made for pod in self.pods.values())
+        return job.has_submitter and not any(pod.workload == job.workload and pod.part == ev.SUBMITTER for pod in made)
+
     def held_for_later(self, queue: ev.QueueSet) -> float:
         """Return what the queue is charged for the later pods of leaders that are bound or nominated.
 

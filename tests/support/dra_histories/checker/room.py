@@ -85,7 +85,9 @@ def idle_faults(
             yield "leak", f"{node} is reserved for a job without pending pods"
     names = (name for node, pods in reserved if node.startswith(IN_QUEUES) for name in pods)
     in_queues = {books.pods[name].gang for name in names if name in books.pods and not books.pods[name].node}
-    held = books.held.places if any(one.is_stuck for one in books.gangs.values()) else ()
+    # At rest, places are rightly held only for pods that are still not created.
+    keeping = (one.is_stuck or (one.running and books.lacks_submitter(one.workload)) for one in books.gangs.values())
+    held = books.held.places if any(keeping) else ()
     for gang in (one for one in books.gangs.values() if not one.workload.is_rivals and books.is_owed_start(one)):
         own = {one.made.pod for one in gang.members}
         closed = {node for node, pods in reserved if own.isdisjoint(pods)} | {one.node for one in held}

@@ -277,15 +277,10 @@ class Decision:
     def is_within_quota(self) -> bool:
         return bool(self._own) and is_within_quota(self._books, self._wrongs.quotas, self._ask, self._own)
 
-    @property
-    def _needs_untold_place(self) -> bool:
-        """Whether it is a RayJob whose submitter is yet to come. That place is told only after the decision."""
-        job, made = self.gang.workload, (pod.made for pod in self._books.pods.values())
-        return job.has_submitter and not any(pod.workload == job.workload and pod.part == ev.SUBMITTER for pod in made)
-
     def faults(self) -> Faults:
         wrongs, name = self._wrongs, self.gang.name
-        if not self._own or wrongs.untold or self._needs_untold_place:
+        # The place of a submitter is told only after the decision.
+        if not self._own or wrongs.untold or self._books.lacks_submitter(self.gang.workload):
             return
         if needless := next(filter(self._is_needless, self._units()), None):
             yield "needless", f"{name} would also have room if {names(needless)} stayed"
