@@ -210,7 +210,7 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
         step = mistakes[0].remedy
     elif is_hopeless and all(one.view.shortage for one in groups):
         step = next((one.text for one in with_new_claims(trial)), "")
-    never = partial(_never, cluster, found, effort, is_hopeless=is_hopeless)
+    never = partial(_never_on_nodes, cluster, found, groups) if is_hopeless else partial(_never, cluster, found, effort)
     start = _start_of(found, eviction, never) if why.can_wait else STARTS[why.outlook]
     if awaits_node_for_victims(cluster, cluster.jobs.job_of(found.pod)):
         start = "once the new nodes of its gang are ready, and victims have made room for the rest"
@@ -234,14 +234,19 @@ def _present_reason(
         refusal = as_refused(cluster, pod, groups)
     if refusal is None:
         return None
-    if found.supply and found.supply.refusals and isinstance(refusal, Refused):
-        refusal = combine(refusal, unplaced(pod, found.supply.refusals))
-    why = verdict_on(cluster, refusal).reason
+    why = _reason_for(cluster, refusal, found)
     # A gang's refusal is told to its first pod.
     if not is_fitting or refusal.pod.key in {one.key for one in (pod, *other_members(cluster, pod))}:
         return why
     some = f"only some of its {len(trial.pods)} pending pods fit"
     return WaitReason(cause=why.cause, detail=f"{some}: {why.detail}" if why.cause in OF_LIMITS else some)
+
+
+def _reason_for(cluster: Cluster, refusal: Refused | Waiting, found: Explanation) -> WaitReason:
+    """Return the value for a refusal, together with what the NodePools have against the pod."""
+    if found.supply and found.supply.refusals and isinstance(refusal, Refused):
+        refusal = combine(refusal, unplaced(found.pod, found.supply.refusals))
+    return verdict_on(cluster, refusal).reason
 
 
 def _with_findings(
@@ -356,10 +361,13 @@ def _in_cooldown(trial: JobTrial, cooling: Sequence[Hold]) -> WaitSummary:
     return WaitSummary(subject="", cause=cause, start=start if is_first else f"{start}, but {RIVALS}")
 
 
-def _never(cluster: Cluster, found: Explanation, effort: int, *, is_hopeless: bool) -> str:
+def _never_on_nodes(cluster: Cluster, found: Explanation, groups: Sequence[NodeGroup]) -> str:
+    """Return the start of a job against which every node has more than a lack of room; nothing if that may pass."""
+    return "" if _reason_for(cluster, as_refused(cluster, found.pod, groups), found).can_wait else NOT_ON_THESE_NODES
+
+
+def _never(cluster: Cluster, found: Explanation, effort: int) -> str:
     """Return the start of a job of which only a trial shows that the end of all others would not help, else nothing."""
-    if is_hopeless:
-        return NOT_ON_THESE_NODES
     if (refusal := refusal_when_idle(cluster, found.pod, effort)) is None:
         return ""
     if any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in refusal.reasons):
