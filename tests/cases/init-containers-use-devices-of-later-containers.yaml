@@ -6,9 +6,7 @@ assignments:
     node: three
     extended: 3
 pending:
-  on-two:
-    message: [extended resource example.com/gpu of container, need 3 matching free devices together (at most 2 free)]
-    condition: [extended resource example.com/gpu of container, needs 3 example.com/gpu on one node, has more than 2]
+  on-two: {message: [extended resource example.com/gpu of container, need 3 matching free devices together (at most 2 free)]}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

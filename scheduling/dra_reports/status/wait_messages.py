@@ -342,7 +342,9 @@ def _of_count(cluster: Cluster, outcome: Refused, reason: WaitReason, own: Seque
     if main:
         yield from _causes(cluster, outcome, [*of_gang, *kept], main)
         if reason.cause == TOO_LARGE:
-            yield Clause([Form(Keep.ESSENTIAL, reason.detail)])
+            is_same = _is_same_shortage(cluster, outcome, reason, main, of_nodes)
+            forms = Form(Keep.ESSENTIAL, reason.detail), Form(Keep.REST, reason.detail if is_same else line_of(reason))
+            yield Clause(forms)
     else:
         job = cluster.jobs.name_of(cluster.jobs.job_of(outcome.pod).key).short if outcome.gang else ""
         yield Clause(_in_part(line_of(replace(reason, instead="")), Keep.ESSENTIAL), job and f"{job}: ")
@@ -363,14 +365,22 @@ def _same_cause(
         return None
     nearest = nearest_reason(said)
     if reason.cause == TOO_LARGE:
-        short = shortage_of(cluster, refused_member(cluster, outcome), nearest, said)
-        return nearest if short and reason.needs and short.needs == reason.needs else None
+        # Devices are asked for last, so these nodes have enough of all else. They name the claim.
+        is_of_devices = reason.needs and nearest.reason in OF_DEVICES
+        return nearest if is_of_devices or _is_same_shortage(cluster, outcome, reason, nearest, said) else None
     # A constraint on an attribute that no device has. These nodes name the claim.
     if (nearest.reason, nearest.found, reason.cause) == (refusals.CONSTRAINT, None, refusals.NO_MATCH):
         return nearest
     if nearest.reason == reason.cause and (reason.nodes or reason.cause in (*NOT_WANTED, refusals.NO_MATCH)):
         return nearest
     return next((one for one in said if (one.message, one.nodes) == (reason.detail, reason.nodes)), None)
+
+
+def _is_same_shortage(
+    cluster: Cluster, outcome: Refused, reason: WaitReason, nearest: FoldedReason, said: Sequence[FoldedReason]
+) -> bool:
+    short = shortage_of(cluster, refused_member(cluster, outcome), nearest, said)
+    return bool(short and reason.needs and short.needs == reason.needs)
 
 
 def _of_faulty_nodes(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
