@@ -4,6 +4,7 @@ import pytest
 
 from dra_cases.command import as_list, dra
 from dra_outlets.answers import answers
+from dra_outlets.users import editor_of, logged_in
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.state.maintenance_window import MAINTENANCE_AT, MAINTENANCE_UNTIL
 
@@ -119,6 +120,17 @@ def test_the_pods_of_a_missing_group_are_one_job_without_a_position(full):
         assert " of 6 in queue speech" in full["small"][reader].explain
     table = dra("queues", "-f", "-", "--now", NOW, "-o", "wide", text=as_list(FULL)).out
     assert [line.split()[1:4] for line in table.splitlines() if "typo" in line][-1] == ["-", "default/typo-0", "(+1)"]
+
+
+def test_the_users_table_of_queues_counts_every_job_that_it_lists(tmp_path):
+    (path := tmp_path / "cluster.yaml").write_text(as_list([*cluster(), pod("more", 2, "h100"), *MISTAKES[1:3]]))
+    found = answers([path], ["--now", NOW]).played
+
+    with logged_in(found.server, "default", editor_of("default")):
+        table = dra("queues", "--now", found.now, "-o", "table").out
+
+    figures, *line = (one.split() for one in table.splitlines() if one.startswith("speech"))
+    assert (figures[-1], [one[1] for one in line]) == ("2", ["1", "-"]), table
 
 
 @pytest.mark.parametrize(("name", "lacks_room"), [("small", True), ("gated", False), ("typo-0", False)])

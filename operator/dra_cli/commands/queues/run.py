@@ -121,8 +121,14 @@ def _without_queues(snapshot: CommandSnapshot) -> Listing:
     def blocks_of(names: Sequence[str]) -> list[Block]:
         most = None if arguments.output == "wide" else SHOWN_PER_QUEUE
         shown = [one for name in names for one in lines[name][:most]]
+        # A view counts only the jobs that have a position.
+        counted = [
+            msgspec.structs.replace(view, waiting=view.waiting + sum(not one.position for one in lines[name]))
+            for name in names
+            if (view := viewed.get(name))
+        ]
         return [
-            queue_tables.viewed_table([viewed[name] for name in names if name in viewed]),
+            queue_tables.viewed_table(counted),
             *(f"Queue {name}: {NO_FIGURES}" for name in names if name not in viewed and not lines[name]),
             _line_table(shown, [_by_workload(snapshot, one, records[one.job.key]) for one in shown], snapshot.now),
             *not_shown(sum(len(lines[name]) for name in names) - len(shown)),
