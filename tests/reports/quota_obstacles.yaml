@@ -162,6 +162,41 @@
   cause: NodesUnavailable
   detail: node m is cordoned
   mended: {nodes: {m: {spec: {unschedulable: false}}}}
+- name: a cordoned node that the job names, full of pods within quota
+  world:
+    nodes: {n: {gpus: 4}, m: &cordoned {gpus: 4, labels: &host {kubernetes.io/hostname: m}, spec: {unschedulable: true}}}
+    pods: {x: &on_m {gpus: 4, queue: a, runs: m}, job: {selector: *host}}
+  cause: NodesUnavailable
+  detail: node m is cordoned
+- name: a full cordoned node that the job does not depend on
+  world: {nodes: {a: *cordoned, n: {gpus: 4}}, quotas: {a: 8}, pods: {x: {gpus: 4, queue: a, runs: {a: 1, n: 1}}}}
+  cause: QuotasExceedCluster
+- name: a node that the job names, full of pods within quota
+  world: {nodes: {n: {gpus: 4}, m: {gpus: 4, labels: *host}}, pods: {x: *on_m, job: {selector: *host}}}
+  cause: Fragmentation
+  remedy: let the job use other nodes
+  mended: {pods: {job: {selector: null}}}
+- name: the same by affinity
+  world:
+    nodes: {n: {gpus: 4}, m: {gpus: 4}}
+    pods:
+      x: *on_m
+      job: {spec: {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchFields: [{key: metadata.name, operator: In, values: [m]}]}]}}}}}
+  cause: Fragmentation
+  remedy: let the job use other nodes
+- name: quotas by model that fit, and a job for a rack of another model
+  world:
+    nodes:
+      n: {gpus: 2, labels: {rack: r}}
+      m: {gpus: 2, labels: {rack: r}}
+      o: {gpus: 4, labels: {model: big}}
+      p: {gpus: 4, labels: {model: small}}
+    quotas:
+      a: {spec: {deviceResources: [{name: big, nodeSelector: {model: big}, quota: 2}, {name: small, nodeSelector: {model: small}, quota: 2}]}}
+      b: {spec: {deviceResources: [{name: big, quota: 2}, {name: small, quota: 2}]}}
+    pods: {x: {gpus: 2, queue: a, runs: {n: 1, m: 1}}, job: {gpus: 1, selector: {rack: r}}}
+  cause: Fragmentation
+  mended: {pods: {job: {selector: null}}}
 - name: a node that is not ready, for a gang
   world:
     nodes: {n: {gpus: 4}, m: {gpus: 4, taints: ["node.kubernetes.io/not-ready:NoSchedule"], status: {conditions: [{type: Ready, status: "False"}]}}}

@@ -75,6 +75,7 @@ def test_the_only_obstacle_is_named_and_without_it_the_job_gets_room(case):
     found = waits(loop)["b"]
 
     assert (found.cause.value, case.get("detail", "") in found.detail) == (case["cause"], True), found
+    assert case.get("remedy", "") in found.remedy
     named = re.search(r"\bpods? (default/[-\w]+)(?:, (default/[-\w]+))?", found.detail)
     assert found.pods == (tuple(filter(None, named.groups())) if named else ())
     is_timed = found.cause in {QuotaWaitCause.MIN_RUNTIME, QuotaWaitCause.EVICTION_BACKOFF}

@@ -17,7 +17,7 @@ from msgspec.structs import asdict, replace
 
 from dra_reports.status.fault_messages import faulty_nodes_text
 from dra_reports.status.jobs_within_quota import JobWithinQuota, without_kept_answers
-from dra_reports.status.usable_devices import usable_devices
+from dra_reports.status.usable_devices import names_its_nodes, usable_devices
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
@@ -44,7 +44,7 @@ from dra_scheduling.model.crds.queues import HOLD_AND_DRAIN
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.wait_reason import stored_reasons
 from dra_scheduling.model.node_selectors import Toleration
-from dra_scheduling.model.pods import CORDON_TAINT, Pod
+from dra_scheduling.model.pods import CORDON_TAINT, Node, Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, OWN_PODS, Amounts, figure
 from dra_scheduling.queues.quota_waits import LONGEST_DETAIL, QuotaWait, QuotaWaitCase, QuotaWaitCause
@@ -229,6 +229,8 @@ class _Trial:
         self._undrained: dict[Occupant, _Obstacle] = {}
         """The pods that a drain would evict, each with the budget that keeps it."""
         self._evicted: list[Occupant] = []
+        self._as_written = waiting.pods
+        """The pods without the tolerations that trials add."""
         self._with_devices: set[Occupant] = set()
         self._statement = lifted.enter_context(cluster.statement())
         own = list(places_for(cluster, waiting.pods).values())
@@ -238,8 +240,13 @@ class _Trial:
     def obstacle(self) -> _Obstacle:
         if found := self._first_of(lambda: self._as_it_is, *self._passing):
             return found
-        if found := self._limit() or self._first_of(self._without_maintenance, self._with_unavailable_nodes):
+        if found := self._limit() or self._first_of(self._without_maintenance):
             return found
+        unavailable = self._with_unavailable_nodes()
+        return self._first_of(lambda: unavailable) or self._lasting(unavailable)
+
+    def _lasting(self, unavailable: _Blame | None) -> _Obstacle:
+        """Return the obstacle of a job that has no room even on the `unavailable` nodes."""
         excess = self._excess()
         held_by = (
             self._without_doubts,
@@ -258,16 +265,29 @@ class _Trial:
             if not isinstance(refusal, OutOfBudget):
                 return _Obstacle(QuotaWaitCause.NO_SUITABLE_NODE, f"it would not fit on empty nodes: {refusal.message}")
             self._is_cut = True
+        nodes = frozenset(one.node for one in emptied.assignments)
+        if unavailable and self._needs_unavailable(nodes):
+            return unavailable(_Room(nodes))
         if excess or self._is_cut:
             return excess or SEARCH_CUT
-        found = too_dear or self._unmoved({one.node for one in emptied.assignments})
+        found = too_dear or self._unmoved(nodes)
         return found._replace(detail=found.detail + _behind_taints(tainted))
+
+    def _needs_unavailable(self, nodes: Collection[str]) -> bool:
+        """Whether some of these nodes are unavailable, and the job would not fit on the others even when empty."""
+        cluster = self._cluster
+        if not any(name in cluster.faults.nodes or _is_closed(cluster.nodes[name].node) for name in nodes):
+            return False
+        with _set_to(self, "_pods", self._as_written):
+            refusal = self._when_empty().refusal
+        return refusal is not None and not isinstance(refusal, OutOfBudget)
 
     def _unmoved(self, nodes: Collection[str]) -> _Obstacle:
         near = [one for one in self._evicted if one.node in nodes and not self._leaves(one)]
         keys = _keys(self._with_devices.intersection(near) or near)
         detail = f"{IN_THE_WAY}, and cannot be moved" + (f", such as {_named(keys)}" if keys else "")
-        return _Obstacle(QuotaWaitCause.FRAGMENTATION, detail, keys)
+        case = QuotaWaitCase.NAMED_NODES if all(map(names_its_nodes, self._pods)) else None
+        return _Obstacle(QuotaWaitCause.FRAGMENTATION, detail, keys, case)
 
     def _too_dear_move(self) -> _Obstacle | None:
         """Return the pods whose move would make room, if they stay only for the work that they would lose."""
@@ -529,11 +549,7 @@ class _Trial:
         return blame
 
     def _with_unavailable_nodes(self) -> _Blame | None:
-        nodes = {
-            name
-            for name, state in self._cluster.nodes.items()
-            if state.node.spec.unschedulable or any(one.key in UNAVAILABLE for one in state.node.spec.taints)
-        }
+        nodes = {name for name, state in self._cluster.nodes.items() if _is_closed(state.node)}
         faults = self._cluster.faults
         if not (nodes or faults.nodes):
             return None
@@ -579,10 +595,15 @@ class _Trial:
 
     def _excess_of_usable(self) -> _Obstacle | None:
         """Return the quotas, if they count on devices that the job cannot use, and too few others are not kept."""
+        # No quota can promise a certain node.
+        if all(map(names_its_nodes, self._pods)):
+            return None
         cluster, tree = self._cluster, self._cluster.queues
         self._occupants.refresh(self._now)
         leaves = {leaf for leaf in map(tree.leaf, tree.attached) if not self._lacks_quota(leaf)}
         for name in sorted(self._demand.keys() - NODE_RESOURCES):
+            if name == GPU and self._are_all_by_model(leaves):
+                continue
             self._finder.steps += len(cluster.nodes)
             usable = usable_devices(cluster, self._pods, name, self._occupants.by_uid.values())
             if usable is None or usable.amount >= (capacity := self._capacity(name)):
@@ -595,6 +616,11 @@ class _Trial:
                 detail = f"the {name} quotas {quotas}, but the job can use only {part}"
                 return _Obstacle(QuotaWaitCause.QUOTAS_EXCEED_CLUSTER, detail, case=QuotaWaitCase.UNUSABLE_DEVICES)
         return None
+
+    def _are_all_by_model(self, leaves: Iterable[str]) -> bool:
+        """Whether the GPU quota of each queue is only the sum of its quotas by model."""
+        models, quotas = self._cluster.queues.models.instead_of_gpu, map(self._table.deserved, leaves)
+        return bool(models) and all(one[GPU] == sum(one.get(name, 0) for name in models) for one in quotas)
 
     def _borrowed(self, leaf: str, resource: str) -> int:
         """Return what the queue holds above its quota of a resource, or above those of models if that is more."""
@@ -728,6 +754,10 @@ def _why_no_claim(cluster: Cluster) -> str:
         return ", and too many nodes are missing at once to reclaim from other queues"
     limits = ", and other queues keep their part, their gangs and services, and pods that might not come back"
     return limits if missing.shortage() else ""
+
+
+def _is_closed(node: Node) -> bool:
+    return node.spec.unschedulable or any(one.key in UNAVAILABLE for one in node.spec.taints)
 
 
 def _tolerating(pods: Sequence[Pod], keys: Iterable[str]) -> Sequence[Pod]:

@@ -11,6 +11,7 @@ from typing import NamedTuple
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.charges.card_index import CardIndex, Cards
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import present_class
@@ -47,6 +48,17 @@ def usable_devices(
         charged = cluster.charges.held_by(pod for pod, _ in some).get(resource, 0)
         held[queue] = min(charged, index.amount(_union(cards for _, cards in some), resource))
     return UsableDevices(amount, held)
+
+
+def names_its_nodes(pod: Pod) -> bool:
+    """Whether the pod confines itself to nodes that it lists by name."""
+    required = pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution
+    terms = required.node_selector_terms if required else ()
+    by_name = (
+        (*term.match_fields, *(one for one in term.match_expressions if one.key == HOSTNAME_LABEL)) for term in terms
+    )
+    is_listed = bool(terms) and all(any(one.operator == "In" for one in some) for some in by_name)
+    return is_listed or HOSTNAME_LABEL in pod.spec.node_selector
 
 
 def _suiting(cluster: Cluster, index: CardIndex, pods: Sequence[Pod]) -> Iterator[Cards]:

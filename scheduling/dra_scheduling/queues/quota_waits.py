@@ -66,6 +66,7 @@ class QuotaWaitCase(StrEnum):
     UNDEFINED_QUOTA = "UndefinedQuota"
     NOT_YET_WORTH_A_MOVE = "NotYetWorthAMove"
     NOT_WORTH_A_MOVE = "NotWorthAMove"
+    NAMED_NODES = "NamedNodes"
     SEARCH_CUT = "SearchCut"
 
 
@@ -129,6 +130,7 @@ _NARROWER_REMEDIES: dict[QuotaWaitCase | None, str] = {
         "wait, since those pods are moved once the idle devices cost more than the move"
     ),
     QuotaWaitCase.NOT_WORTH_A_MOVE: "wait for those pods to end, or set quotas by model or in whole nodes",
+    QuotaWaitCase.NAMED_NODES: "let the job use other nodes than it names, or wait for those pods to end",
 }
 _PASSING = {
     QuotaWaitCause.MIN_RUNTIME,

@@ -230,6 +230,22 @@ def table(found, *words):
     return " ".join(output(found, "explain", *words, "-o", "table").split())
 
 
+@pytest.mark.parametrize(
+    ("is_cordoned", "cause", "step"),
+    [(True, "NodesUnavailable", "have an administrator uncordon"), (False, "Fragmentation", "let the job use other")],
+)
+def test_no_quota_is_blamed_for_a_job_that_names_a_full_node(is_cordoned, cause, step):
+    small = {"has": {GPU_NAME: 2}}
+    host = {"kubernetes.io/hostname": "n"}
+    nodes = {"n": {"labels": host, "spec": {"unschedulable": is_cordoned}}, "m": small, "o": small}
+    pods = {"x": {"budget": "none"}, "job": {"gpus": 4, "selector": host}}
+
+    found = table(manifests({"nodes": nodes, "quotas": {"a": 8}, "pods": pods}), "pod", "job")
+
+    assert f"({cause}: " in found
+    assert f"First step: {step}" in found
+
+
 def test_quotas_that_count_on_unusable_devices_are_blamed_with_a_remedy():
     nodes = {"m": {"has": {"nvidia.com/mig-7g.80gb": 2}}}
     x = {"gpus": 2, "runs": {"n": 4}, "budget": "none"}

@@ -142,9 +142,14 @@ def _with_supply(summary: WaitSummary, trial: JobTrial, found: Explanation, now:
         return summary
     start = summary.start.removesuffix(NODE_ON_OFFER)
     summary = replace(summary, cause=followed_by(summary.cause, f"No new node: {lack.why}"), start=start)
-    if lack.step and not (summary.first_step or summary.remedies or (found.job and found.job.victims)):
+    if lack.step and not (_has_own_step(summary) or summary.remedies or (found.job and found.job.victims)):
         return replace(summary, first_step=lack.step, no_remedy="")
     return summary
+
+
+def _has_own_step(summary: WaitSummary) -> bool:
+    """Whether the first step is more than the cause's usual remedy, which is given when the trials find none."""
+    return bool(summary.first_step) and not summary.no_remedy
 
 
 def _broken_promise(cluster: Cluster, pod: Pod) -> str:
@@ -158,7 +163,7 @@ def _broken_promise(cluster: Cluster, pod: Pod) -> str:
 
 def _or_waiting(summary: WaitSummary, line: PositionRow | None) -> WaitSummary:
     """Return the summary with the advice to wait, if the job has an expected start and no remedy says so."""
-    is_advised = summary.first_step or any(one.kind is RemedyKind.JOBS_END for one in summary.remedies)
+    is_advised = _has_own_step(summary) or any(one.kind is RemedyKind.JOBS_END for one in summary.remedies)
     if line and line.expected_start and (summary.remedies or summary.no_remedy) and not is_advised:
         return replace(summary, first_step=JUST_WAIT, no_remedy="")
     return summary
@@ -218,7 +223,8 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
     is_blocked = any(one.reason not in OF_LIMITS for one in found.reasons)
     if not (will_evict or is_blocked or start in STARTS.values()):
         summary = replace(summary, above_quota=above_quota_text(cluster, found.pod))
-    return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort, found.line)
+    summary = summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort, found.line)
+    return replace(summary, first_step=why.remedy) if summary.no_remedy else summary
 
 
 def _present_reason(

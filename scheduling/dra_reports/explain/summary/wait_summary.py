@@ -35,7 +35,7 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
     """Why the `subject` waits, in phrases for people.
 
     With any one of the `remedies` it would start; with `is_for_next_pod`, only the next of its independent pods.
-    `first_step` removes the cause, but is not known to be enough. `no_remedy` stands in for both.
+    `first_step` removes the cause, but is not known to be enough. `no_remedy` says that the trials found none.
     The `note` says what has to be recreated for the remedies.
     """
 
