@@ -1,5 +1,6 @@
 # Worlds of `gpu_worlds`. A pod also has `hours` (its limit; running pods have just started) and `waited` (minutes).
 # `starts` has, by job and in the order of the line, the hours until its expected start, or null for none.
+# With `is_played`, the loop runs the case too.
 
 jobs start one after the other:
   nodes: {n: {gpus: 2}}
@@ -122,6 +123,54 @@ a limit holds a queue back although devices are free:
     a: {gpus: 1, hours: 1, queue: q, waited: 2}
     b: {gpus: 1, hours: 1, queue: q, waited: 1}
   starts: {a: 2, b: 3}
+
+a later job that may use any model reserves nothing ahead of a gang at the limit of one:
+  is_played: true
+  evicts: true
+  nodes: {a: &big {gpus: 4, labels: {model: big}}, b: *big, s: &small {gpus: 1, labels: {model: small}}}
+  quotas: {q: {quota: 12, spec: {deviceResources: [{name: big, nodeSelector: {model: big}, quota: 8, limit: 8}]}}}
+  groups: {g: {min: 2, queue: q}}
+  pods: &at-limit
+    x: {gpus: 4, runs: a, hours: 2, queue: q}
+    y: {gpus: 4, runs: b, hours: 2, queue: q}
+    member: {gpus: 4, count: 2, group: g, hours: 12, selector: {model: big}, waited: 3}
+    more: {gpus: 2, hours: 1, queue: q, selector: {model: big}, waited: 2}
+    any: {gpus: 2, hours: 20, queue: q, waited: 1}
+    z: {gpus: 1, runs: s, hours: 1.7, queue: q}
+  starts: {g: 2, more: 14, any: 14}
+
+the limit is kept while the pods that fill it end one by one:
+  is_played: true
+  nodes: &models {a: *big, b: *big, c: *big, s: *small}
+  quotas: &of-model {q: {spec: {deviceResources: [{name: big, nodeSelector: {model: big}, quota: 0, limit: 8}]}}}
+  groups: {g: {min: 2, queue: q}}
+  pods: {<<: *at-limit, x: {gpus: 4, runs: a, hours: 1.5, queue: q}}
+  starts: {g: 2, more: 14, any: 14}
+
+a job that is kept out of the limit of one model takes another:
+  is_played: true
+  nodes: *models
+  quotas: *of-model
+  groups: {g: {min: 2, queue: q}}
+  pods:
+    <<: *at-limit
+    x: {gpus: 4, runs: a, hours: 1.5, queue: q}
+    any: {gpus: 1, hours: 20, queue: q, waited: 1}
+  starts: {g: 2, more: 14, any: 1.7}
+
+a reserved limit is lent to a short job, and free nodes stay open to other queues:
+  is_played: true
+  nodes: {n: {gpus: 8}}
+  quotas: {q: {quota: 0, limit: 4}, r: {quota: 0}}
+  pods:
+    x: {gpus: 2, runs: n, hours: 1, queue: q}
+    y: {gpus: 2, runs: n, hours: 4, queue: q}
+    large: {gpus: 4, hours: 1, queue: q, waited: 5}
+    long: {gpus: 1, hours: 9, queue: q, waited: 4}
+    short: {gpus: 1, hours: 2, queue: q, waited: 3}
+    z: {gpus: 4, runs: n, hours: 0.5, queue: r}
+    other: {gpus: 4, hours: 9, queue: r, waited: 1}
+  starts: {large: 4, long: 5, short: 1, other: 0.5}
 
 the queue within its quota is served first:
   nodes: {n: {gpus: 2}}

@@ -1,6 +1,7 @@
 """Places in line and expected starts, against cases and against what the loop then does."""
 
 import random
+from math import inf
 from pathlib import Path
 
 import pytest
@@ -14,6 +15,7 @@ from dra_cases.backlogs import Backlog
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
 from dra_cases.gpu_clusters import objects_of as gpu_objects
+from dra_cases.victim_worlds import VictimWorld
 from dra_cli.simulation.job_replay.player import JobReplay
 from dra_cli.simulation.job_tables.rows import JobRow
 from dra_loop.replays import play
@@ -112,6 +114,39 @@ def test_a_job_with_victims_starts_after_their_grace_period() -> None:
     places = find_positions(loop.cluster, NOW, DEFAULT_RESERVATION_SECONDS).places
 
     assert [seconds_of(one.expected_start) - NOW for one in places.values()] == [120, 120 + HOUR]
+
+
+def played_starts(world: Json, asked_after: float) -> tuple[dict[str, float], dict[str, float]]:
+    """Return by pod the hours until its start: as forecast after some seconds, and as the loop then starts it."""
+    loop, started = VictimWorld(gpu_objects(timed(world))), dict[str, float]()
+    ends = {name: NOW + HOUR * said["hours"] for name, said in world["pods"].items() if "runs" in said}
+    told, asked_at = None, NOW + asked_after
+    while ends or loop.placed:
+        loop.run()
+        for name in list(loop.placed):
+            loop.carry_out(loop.requests[name])
+            started[name] = round((loop.now - NOW) / HOUR, 1)
+            ends[name] = loop.now + HOUR * world["pods"][name.partition("-")[0]]["hours"]
+        if told is None and loop.now >= asked_at:
+            starts = find_positions(loop.cluster, loop.now, DEFAULT_RESERVATION_SECONDS).forecast.starts
+            told = started | {key.name: round((time - NOW) / HOUR, 1) for key, time in starts.items()}
+        if over := [name for name, end in ends.items() if end <= loop.now]:
+            loop.ends(*over)
+            ends = {name: end for name, end in ends.items() if name not in over}
+            loop.now += 2
+            loop.run()
+        else:
+            due = loop.scheduler.next_time() or inf
+            loop.now = max(loop.now, min(due, *ends.values(), asked_at if told is None else inf))
+    return told, started
+
+
+@pytest.mark.parametrize("asked_after", [0, 2 * DEFAULT_RESERVATION_SECONDS], ids=["early", "once it has reserved"])
+@pytest.mark.parametrize("name", [name for name, case in CASES.items() if case.get("is_played")])
+def test_jobs_at_a_limit_start_as_forecast(name: str, asked_after: float) -> None:
+    told, started = played_starts(CASES[name], asked_after)
+
+    assert told == started
 
 
 def burst(seed: int, teams: tuple[str, ...] = ("",)) -> Week:

@@ -5,17 +5,20 @@ queue's `maxRunTime` at the latest. After each end the jobs are attempted in que
 long reserve. Nobody else is evicted beyond what is promised, and no node comes or goes. The work is counted in steps;
 jobs that have not started when these are used up get no time.
 
-Fair shares and past usage stay as they are, no room is lent to possible victims, and room reserved in a queue's limit
-is not taken into account for other jobs. A maintenance closes and opens its nodes, but ends no pod.
+Fair shares and past usage stay as they are, no room is lent to possible victims, and a quota that is reserved in
+order to reclaim keeps no other job out. A maintenance closes and opens its nodes, but ends no pod.
 """
 
 from bisect import bisect_right, insort
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from functools import partial
 from math import inf
 from operator import itemgetter
 from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from dra_reports.status.jobs_within_quota import without_kept_answers
 from dra_reports.status.waiting_jobs import WaitingJob, ordering_queue
@@ -23,6 +26,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.charges.queue_limits import Ceiling
 from dra_scheduling.charges.quota_position import own_placeholders
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.job_terms import waiting_terms
@@ -39,7 +43,7 @@ from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.job_placement import place_job, room_check
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job
 from dra_scheduling.jobs.run_times import RunTime, end_of, planned_run_time, queue_run_times, run_time_of
-from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.crds.holds import QUOTA, Beneficiary, Hold, ReservedCeiling, ReservedQuota
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
@@ -47,6 +51,7 @@ from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import ServingOrder, reclaims_from_guest
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.borrowers import is_protected, may_preempt
+from dra_scheduling.victims.quota_times import is_behind, left_to_reserve
 from dra_scheduling.victims.room_times import OVERDUE_SECONDS
 
 FORECAST_STEPS = 30_000
@@ -97,6 +102,18 @@ class _Room(NamedTuple):
     free_at: float
     others_until: float
     """When the last pod of another queue that it awaits has ended. Those that pass it later are not foreseen."""
+    quota: ReservedQuota | None = None
+    """Its room in the limits of its queues."""
+
+
+class _Closed(NamedTuple):
+    """What an attempt may not use: nodes, and the room that other attempts have reserved in its queues' limits."""
+
+    nodes: _Nodes = frozenset()
+    limits_of: tuple[ForecastAttempt, ...] = ()
+
+
+_NOTHING = _Closed()
 
 
 def forecast(
@@ -160,12 +177,14 @@ class _Forecaster:
         self._queues: dict[str, list[ForecastAttempt]] = {}
         self._reserved: dict[str, _Room] = {}
         self._cannot_reserve: set[int] = set()
-        self._refused: set[tuple[int | PodClass, _Nodes]] = set()
-        """The kinds and classes that do not fit outside of some nodes, since the last pod ended."""
-        self._hopeful: set[tuple[int | PodClass, _Nodes]] = set()
+        self._awaits_limit: set[int] = set()
+        """The kinds for which the known ends were found to free enough of the limits. That is asked only once."""
+        self._refused: set[tuple[int | PodClass, _Closed]] = set()
+        """The kinds and classes that do not fit outside of some room, since the last pod ended."""
+        self._hopeful: set[tuple[int | PodClass, _Closed]] = set()
         """Those for which there is a node, since the last pod ended or started."""
         self._kept_others_out: set[ForecastAttempt] = set()
-        """Those whose reserved nodes were closed to another job in this round of attempts."""
+        """Those whose reserved room was closed to another job in this round of attempts."""
         self._ranks: dict[tuple[int, int], JobRank] = {}
         self._starts: dict[ObjectKey, float] = {}
         self._ends_overruns = False
@@ -214,7 +233,14 @@ class _Forecaster:
                 seen.add(attempt.job.key)
                 times = found.terms.lent_until or -inf, found.free_at or -inf
                 others_until = -inf if found.terms.awaits_own_queue else self._end_of_awaited_others(attempt.job)
-                self._reserved.setdefault(attempt.line, _Room(attempt, frozenset(found.nodes), *times, others_until))
+                room = _Room(attempt, frozenset(found.nodes), *times, others_until, self._stored_limits(attempt.job))
+                self._reserved.setdefault(attempt.line, room)
+
+    def _stored_limits(self, job: Job) -> ReservedQuota | None:
+        if (hold := self._cluster.reservations.quotas.get(job.key)) is None or hold.quota is None:
+            return None
+        limits = tuple(one for one in hold.quota.ceilings if not one.is_quota)
+        return replace(hold.quota, ceilings=limits) if limits else None
 
     def _end_of_awaited_others(self, job: Job) -> float:
         cluster = self._cluster
@@ -248,7 +274,9 @@ class _Forecaster:
         while firsts and self._steps > 0:
             attempt = firsts.pop(queue := self._served_next(firsts))
             closed = self._closed_to(attempt)
-            if assignments := self._place(attempt, closed):
+            with self._keeping_limits(closed):
+                assignments = self._place(attempt, closed.nodes)
+            if assignments:
                 self._start(attempt, assignments)
             else:
                 self._refused.add((attempt.kind, closed))
@@ -267,7 +295,7 @@ class _Forecaster:
                 self._leave(attempt)
             elif (own := self._reserved.get(attempt.line)) and own.attempt is attempt and self._time < own.free_at:
                 continue
-            elif not self._is_refused(attempt, frozenset()) and not self._is_refused(attempt, self._closed_to(attempt)):
+            elif not self._is_refused(attempt, _NOTHING) and not self._is_refused(attempt, self._closed_to(attempt)):
                 yield attempt
             elif own is None:
                 self._reserve(attempt)
@@ -299,12 +327,16 @@ class _Forecaster:
             return served
         return served if reclaims_from_guest(self._shares, served, firsts[served].demand, guest.demand) else GUEST_QUEUE
 
-    def _closed_to(self, attempt: ForecastAttempt) -> _Nodes:
-        """Return the reserved nodes that the attempt may not use now, by the rule Reservation for whole nodes."""
+    def _closed_to(self, attempt: ForecastAttempt) -> _Closed:
+        """Return the reserved room that the attempt may not use now, by the rule Reservation for whole nodes."""
         end, job, pod = attempt.run_time.end(self._time), attempt.job, attempt.pods[0]
         closed: _Nodes = frozenset()
+        limits_of: tuple[ForecastAttempt, ...] = ()
         blocking = self._cluster.jobs.blocking_jobs_if_needed(pod) if self._reserved else None
-        for other, nodes, lent_until, _, others_until in self._reserved.values():
+        for other, nodes, lent_until, _, others_until, quota in self._reserved.values():
+            shares_limit = quota is not None and self._is_below(job.queue, quota.ceilings)
+            if not (nodes or shares_limit):
+                continue
             is_needed = blocking is not None and other.job.key not in blocking
             is_ahead = partial(self._is_ahead, attempt, other)
             tie = partial(self._cluster.reservations.wins_tie, job, pod, other.job.key)
@@ -327,7 +359,23 @@ class _Forecaster:
             if not passes:
                 self._kept_others_out.add(other)
                 closed = closed | nodes if closed else nodes
-        return closed
+                limits_of += (other,) if shares_limit else ()
+        return _Closed(closed, limits_of) if closed or limits_of else _NOTHING
+
+    def _is_below(self, queue: str, ceilings: Iterable[Ceiling | ReservedCeiling]) -> bool:
+        path = self._cluster.queues.path(queue)
+        return any(one.queue in path for one in ceilings)
+
+    def _keeping_limits(self, closed: _Closed) -> AbstractContextManager[None]:
+        """Let the rule QueueLimits see the closed room, as it does in the loop."""
+        if not closed.limits_of:
+            return nullcontext()
+        holds = [
+            Hold(kind=QUOTA, id=one.line, node="", beneficiary=Beneficiary(*one.job.key), quota=quota)
+            for one in closed.limits_of
+            if (quota := self._reserved[one.line].quota)
+        ]
+        return self._cluster.limits.keeping(holds)
 
     def _is_ahead(self, attempt: ForecastAttempt, other: ForecastAttempt) -> bool:
         lower = min(attempt.job, other.job, key=lambda job: job.priority)
@@ -353,13 +401,14 @@ class _Forecaster:
             self._ranks[key] = job_rank(shares, job.queue, attempt.demand, gives_way=gives_way, placeholders=spare)
         return self._ranks[key]
 
-    def _is_refused(self, attempt: ForecastAttempt, closed: _Nodes) -> bool:
-        """Whether it is known, or found cheaply, that the attempt does not fit outside of these nodes."""
+    def _is_refused(self, attempt: ForecastAttempt, closed: _Closed) -> bool:
+        """Whether it is known, or found cheaply, that the attempt does not fit outside of this room."""
         key = (attempt.pod_class or attempt.kind, closed)
         if key in self._refused or (attempt.kind, closed) in self._refused:
             return True
         if key not in self._hopeful:
-            (self._hopeful if self._has_node(attempt, closed) else self._refused).add(key)
+            with self._keeping_limits(closed):
+                (self._hopeful if self._has_node(attempt, closed.nodes) else self._refused).add(key)
         return key in self._refused
 
     def _has_node(self, attempt: ForecastAttempt, closed: _Nodes) -> bool:
@@ -407,6 +456,10 @@ class _Forecaster:
         is_limited = self._ends_overruns and not is_protected(self._cluster, pod, time)
         if (end := (planned_run_time if is_limited else run_time_of)(self._cluster.jobs, pod).end(time)) is not None:
             insort(self._ends, (max(end.time, time), pod), key=itemgetter(0))
+            for line, room in self._reserved.items():
+                if room.quota and end.time <= room.lent_until:
+                    awaited = (*room.quota.awaited, pod.metadata.uid)
+                    self._reserved[line] = room._replace(quota=replace(room.quota, awaited=awaited))
 
     def _leave(self, attempt: ForecastAttempt) -> None:
         attempt.is_over = True
@@ -415,34 +468,86 @@ class _Forecaster:
             self._cannot_reserve.clear()
 
     def _reserve(self, attempt: ForecastAttempt) -> None:
-        """Let a job that has waited long enough have the nodes on which it fits first, if its class has none."""
+        """Let a job that has waited long enough have the room in which it fits first, if its class has none."""
         is_due = attempt.since + self._reserve_after <= self._time and attempt.kind not in self._cannot_reserve
         if not is_due or attempt.line in self._reserved:
             return
         if not may_add_reservation(attempt.job.queue, [one.attempt.job.queue for one in self._reserved.values()]):
             return
-        if isinstance(self._cluster.limits.verdict(attempt.pods[0]), Refusal):
+        if room := self._room_for(attempt):
+            self._reserved[attempt.line] = room
+        else:
             self._cannot_reserve.add(attempt.kind)
-            return
+
+    def _room_for(self, attempt: ForecastAttempt) -> _Room | None:
+        """Return what the attempt reserves. That is nothing if it needs room in a limit that another has reserved."""
+        cluster, pod = self._cluster, attempt.pods[0]
+        has_ceiling = cluster.limits.has_ceiling(pod)
+        with cluster.limits.waived():
+            if isinstance(cluster.limits.verdict(pod), Refusal):
+                return None
+        demand = cluster.charges.demand(attempt.pods) if has_ceiling else {}
+        ceilings = cluster.limits.ceilings(pod, demand)
+        full = [one for one in ceilings if one.is_exceeded_by(demand)]
+        if self._limits_to_reserve(ceilings, demand) is None:
+            return None
+        if full and attempt.kind not in self._awaits_limit:
+            ending = self._ending_below(full, inf)
+            if any(cluster.limits.without(one, ending).is_exceeded_by(demand) for one in full):
+                return None
+            self._awaits_limit.add(attempt.kind)
+        room, assignments = self._first_room(attempt, is_at_limit=bool(full))
+        if room is None or not has_ceiling:
+            return room
+        # Only its places tell the models, and so the limits, that it needs.
+        demand = cluster.charges.demand_at(assignments)
+        if (kept := self._limits_to_reserve(cluster.limits.ceilings(pod, demand), demand)) is None:
+            return None
+        awaited = tuple(one.metadata.uid for one in self._ending_below(kept, room.lent_until))
+        return room._replace(quota=ReservedQuota(awaited=awaited, ceilings=kept)) if kept else room
+
+    def _limits_to_reserve(self, ceilings: Sequence[Ceiling], demand: Amounts) -> tuple[ReservedCeiling, ...] | None:
+        earlier = [kept for one in self._reserved.values() if one.quota for kept in one.quota.ceilings]
+        return None if is_behind(ceilings, demand, earlier) else left_to_reserve(ceilings, demand, earlier)
+
+    def _ending_below(self, ceilings: Sequence[Ceiling | ReservedCeiling], until: float) -> list[Pod]:
+        """Return the pods under these ceilings that end by then."""
+        ends = self._ends[: bisect_right(self._ends, until, key=itemgetter(0))] if ceilings else []
+        self._steps -= len(ends) // ATTEMPTS_A_STEP
+        pods = (what for _, what in ends if isinstance(what, Pod))
+        return [pod for pod in pods if self._is_below(self._cluster.jobs.job_of(pod).charged_queue, ceilings)]
+
+    def _first_room(self, attempt: ForecastAttempt, *, is_at_limit: bool) -> tuple[_Room | None, Sequence[Assignment]]:
+        """Return the room in which the attempt fits first, and its places. Nodes that are free sooner stay open."""
         closed = frozenset[str]().union(*(one.nodes for one in self._reserved.values()))
         # A job that never fits must leave steps for the others.
         start, index, floor = self._trial.checkpoint(), 0, self._steps * 3 // 4
         others_until: dict[str, float] = {}
-        while index < len(self._ends) and self._steps > floor and attempt.line not in self._reserved:
+        room, assignments, time, awaits_nodes = None, list[Assignment](), self._time, True
+        while index < len(self._ends) and self._steps > floor and room is None:
+            if is_at_limit and awaits_nodes:
+                awaits_nodes = not self._fits_but_for_limits(attempt, closed, time)
             time = self._ends[index][0]
             for _, what in self._ends[index : bisect_right(self._ends, time, key=itemgetter(0))]:
                 if isinstance(what, Pod) and self._is_of_other_queue(what, attempt.job):
                     others_until[self._cluster.placements.node_of(what.key)] = time
             index = self._release(index, time)
             with self._cluster.clock.starting_at(time):
-                assignments = self._place(attempt, closed) if self._has_node(attempt, closed) else ()
+                assignments += self._place(attempt, closed) if self._has_node(attempt, closed) else ()
             if assignments:
-                nodes = frozenset(one.node for one in assignments)
-                last = max(others_until.get(node, -inf) for node in nodes)
-                self._reserved[attempt.line] = _Room(attempt, nodes, time, -inf, last)
+                nodes = frozenset(one.node for one in assignments if awaits_nodes)
+                last = max((others_until.get(node, -inf) for node in nodes), default=-inf)
+                room = _Room(attempt, nodes, time, -inf, last)
         self._trial.rollback(start)
-        if attempt.line not in self._reserved:
-            self._cannot_reserve.add(attempt.kind)
+        return room, assignments
+
+    def _fits_but_for_limits(self, attempt: ForecastAttempt, closed: _Nodes, time: float) -> bool:
+        start = self._trial.checkpoint()
+        with self._cluster.limits.waived(), self._cluster.clock.starting_at(time):
+            # For a single pod, a node that takes it is proof enough.
+            fits = self._has_node(attempt, closed) and (len(attempt.pods) == 1 or bool(self._place(attempt, closed)))
+        self._trial.rollback(start)
+        return fits
 
 
 class ForecastAttempts:

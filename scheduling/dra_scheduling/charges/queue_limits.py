@@ -367,6 +367,15 @@ class QueueLimits:
             self.is_waived = before
 
     @contextmanager
+    def keeping(self, holds: Sequence[Hold]) -> Iterator[None]:
+        """Keep every pod out of the room of these holds within the block, and out of no other."""
+        before, self._reserved = self._reserved, lambda _: holds
+        try:
+            yield
+        finally:
+            self._reserved = before
+
+    @contextmanager
     def borrowing_no_model(self, queue: str) -> Iterator[None]:
         """Let the queue's quotas of models be limits within the block."""
         before, self._not_borrowing = self._not_borrowing, queue

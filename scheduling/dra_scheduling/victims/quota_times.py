@@ -9,6 +9,7 @@ from math import inf
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, Ceiling
 from dra_scheduling.model.crds.holds import ReservedCeiling, whole_amounts
+from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
@@ -16,6 +17,22 @@ from dra_scheduling.victims.room_times import FreeRoom, PodEnd, RoomTimes
 
 MOST_COUNTED = 200
 """Of the pods that end in time anyway, so many are counted on. Their UIDs are stored, and read for each refusal."""
+
+
+def is_behind(ceilings: Iterable[Ceiling], demand: Amounts, earlier: Sequence[ReservedCeiling]) -> bool:
+    """Whether a demand needs room below these ceilings that earlier jobs have reserved."""
+    return any(
+        one._replace(used=one.used + int(kept.amount)).is_exceeded_by(demand)
+        for one in ceilings
+        for kept in filter(one.is_same_as, earlier)
+    )
+
+
+def left_to_reserve(
+    ceilings: Iterable[Ceiling], demand: Amounts, earlier: Sequence[ReservedCeiling]
+) -> tuple[ReservedCeiling, ...]:
+    """Return what a demand reserves. A ceiling has one reservation, so that no two jobs keep each other out."""
+    return tuple(one.reserving(demand[one.resource]) for one in ceilings if not any(map(one.is_same_as, earlier)))
 
 
 class QuotaTimes:
@@ -52,16 +69,11 @@ class QuotaTimes:
 
     def is_behind(self, earlier: Sequence[ReservedCeiling]) -> bool:
         """Whether the job would need room that earlier jobs have reserved."""
-        return any(
-            one._replace(used=one.used + int(kept.amount)).is_exceeded_by(self._demand)
-            for one in self._ceilings
-            for kept in filter(one.is_same_as, earlier)
-        )
+        return is_behind(self._ceilings, self._demand, earlier)
 
     def reserved(self, earlier: Sequence[ReservedCeiling]) -> tuple[ReservedCeiling, ...]:
-        """Return what the job keeps. A ceiling has one reservation, so that no two jobs keep each other out."""
-        left = (one for one in self._ceilings if not any(map(one.is_same_as, earlier)))
-        return tuple(one.reserving(self._demand[one.resource]) for one in left)
+        """Return what the job keeps."""
+        return left_to_reserve(self._ceilings, self._demand, earlier)
 
     def along_with(self, room: FreeRoom) -> list[PodEnd] | None:
         """Return the pods of the queues that end before this room is free, None if the job has to wait for more."""
