@@ -249,7 +249,7 @@ def test_empty_nodes_are_counted_again_after_a_node_or_a_slice_has_changed():
 
     def after(change, *values):
         change(*values)
-        found = unsuited_nodes(world.scheduler.cluster, pod, frozenset())
+        found = unsuited_nodes(world.scheduler.cluster, pod)
         return found.detail if found else "may start"
 
     def node_b(kind, **said):
@@ -316,7 +316,7 @@ def test_the_gist_changes_with_the_cause():
 
 def counted_for(world):
     cluster = cluster_of(world)
-    return unsuited_nodes(cluster, cluster.pending()[0], frozenset())
+    return unsuited_nodes(cluster, cluster.pending()[0])
 
 
 @pytest.mark.parametrize("more", [{}, {"closed": True}, {"gpus": 0}])
@@ -351,7 +351,7 @@ def test_waiting_may_help_while_the_driver_of_devices_in_use_is_away(running, ou
     every = objects_of({"nodes": {"a": {"gpus": 4}}, "pods": {"p": {"gpus": 1}} | running})
     cluster = VictimWorld([one for one in every if not isinstance(one, ResourceSlice)]).scheduler.cluster
 
-    assert unsuited_nodes(cluster, cluster.pending()[0], frozenset()).outlook is outlook
+    assert unsuited_nodes(cluster, cluster.pending()[0]).outlook is outlook
 
 
 @pytest.mark.parametrize(
@@ -373,16 +373,16 @@ def test_the_name_of_a_namespace_is_not_suggested_as_a_label():
     cluster = cluster_of({"nodes": {"a": {"labels": {"tenant": "acme-secret"}}}, "pods": pods})
     cluster.apply(read_as(Namespace, {"metadata": {"name": "acme-secret"}}))
 
-    assert line_of(unsuited_nodes(cluster, cluster.pending()[0], frozenset())) == "no node has the label tenant=acme"
+    assert line_of(unsuited_nodes(cluster, cluster.pending()[0])) == "no node has the label tenant=acme"
 
 
 def test_a_heartbeat_keeps_the_count_of_empty_nodes():
     cluster = cluster_of({"nodes": {"a": {"gpus": 2}}, "pods": {"p": {"gpus": 8}}})
-    before = unsuited_nodes(cluster, cluster.pending()[0], frozenset())
+    before = unsuited_nodes(cluster, cluster.pending()[0])
 
     cluster.apply(cluster.nodes["a"].node)
 
-    assert unsuited_nodes(cluster, cluster.pending()[0], frozenset()) is before
+    assert unsuited_nodes(cluster, cluster.pending()[0]) is before
 
 
 def test_waiting_may_help_while_a_pool_is_being_updated():

@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from difflib import get_close_matches
 from itertools import takewhile
@@ -19,7 +19,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.device_criteria import Selection, selection
 from dra_scheduling.devices.product_names import MODEL_LABELS, device_model
-from dra_scheduling.gangs.empty_nodes import MOST_KEPT
+from dra_scheduling.gangs.empty_nodes import MOST_KEPT, selected_devices
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.pods import Pod
 from kube_cel import CompileError
@@ -42,19 +42,19 @@ def in_place_of(asked: str, known: Counter[str], *, is_public: bool) -> str:
     return f"the cluster has {in_short(list(map(_shown, ranked)), MOST_LISTED)}" if is_public and ranked else ""
 
 
-def other_models(cluster: Cluster, pod: Pod, evaluated: Hashable) -> str:
+def other_models(cluster: Cluster, pod: Pod) -> str:
     """Return `in_place_of` for the first request whose selectors leave no device of its class, else nothing."""
     for of_class, own in _selections(cluster, pod):
-        if own is not of_class and not _models(cluster, own, evaluated):
+        if own is not of_class and not _models(cluster, own):
             asked = models_named(" ".join(one.source for one in own.programs[len(of_class.programs) :]))
-            return in_place_of(" ".join(asked), _models(cluster, of_class, evaluated), is_public=True)
+            return in_place_of(" ".join(asked), _models(cluster, of_class), is_public=True)
     return ""
 
 
-def has_its_classes(cluster: Cluster, pod: Pod, evaluated: Hashable) -> bool:
+def has_its_classes(cluster: Cluster, pod: Pod) -> bool:
     """Whether the pod has claims, and nodes have devices of each class that these name."""
     classes = [one for one, _ in _selections(cluster, pod)]
-    return bool(classes) and all(_models(cluster, one, evaluated) for one in classes)
+    return bool(classes) and all(_models(cluster, one) for one in classes)
 
 
 def _likely(asked: str, known: Iterable[str], *, is_public: bool) -> str:
@@ -92,11 +92,12 @@ def _selections(cluster: Cluster, pod: Pod) -> Iterator[tuple[Selection, Selecti
                 yield selection(class_selector_texts(known)), selection(selector_texts(asked, known))
 
 
-def _models(cluster: Cluster, selected: Selection, evaluated: Hashable) -> Counter[str]:
-    """Return how many devices of each model may be selected, as far as attempts have `evaluated` that."""
-    if not isinstance(found := cluster.of_empty_nodes.get((selected, evaluated)), Counter):
+def _models(cluster: Cluster, selected: Selection) -> Counter[str]:
+    """Return how many devices of each model may be selected."""
+    if not isinstance(found := cluster.of_empty_nodes.get(selected), Counter):
         pools = {pool for node in cluster.nodes.values() for pool in cluster.pools.on_node(node.place)}
-        devices = (pool.device(one) for pool in pools for one in members(pool.may_match(selected)))
+        matching = selected_devices(cluster)
+        devices = (pool.device(one) for pool in pools for one in members(matching(pool, selected)))
         found = Counter(device_model(one.attributes)[0] for one in devices)
-        keep_bounded(cluster.of_empty_nodes, (selected, evaluated), found, MOST_KEPT)
+        keep_bounded(cluster.of_empty_nodes, selected, found, MOST_KEPT)
     return found

@@ -1,6 +1,6 @@
 """What autoscaling adds to the reason of a wait: why no NodePool launches a node, or that one may still come."""
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Sequence
 
 from msgspec.structs import replace
 
@@ -53,7 +53,7 @@ def main_obstacle(reasons: Sequence[FoldedReason]) -> FoldedReason | None:
     return next((one for one in reasons if one.reason != NOT_PLANNED), reasons[-1] if reasons else None)
 
 
-def with_new_nodes(cluster: Cluster, outcome: Refused, found: WaitReason, evaluated: Hashable) -> WaitReason:
+def with_new_nodes(cluster: Cluster, outcome: Refused, found: WaitReason) -> WaitReason:
     """Return the value with the obstacle to a launch. Without a lasting one, other nodes may yet come."""
     if found.outlook is WaitOutlook.NEEDS_OTHER_NODES and _may_scale_up(cluster, outcome):
         found = replace(found, outlook=WaitOutlook.MAY_START, remedy="")
@@ -72,7 +72,7 @@ def with_new_nodes(cluster: Cluster, outcome: Refused, found: WaitReason, evalua
         is_for_pool = (
             not cluster.nodes
             or (has_labels and (found.cause in NOT_WANTED or NODE_POOL_LABEL in outcome.pod.spec.node_selector))
-            or (has_labels and found.cause in WITHOUT_DEVICES and not has_its_classes(cluster, outcome.pod, evaluated))
+            or (has_labels and found.cause in WITHOUT_DEVICES and not has_its_classes(cluster, outcome.pod))
         )
         # Otherwise the NodePool may have nothing to do with the pod.
         return replace(found, remedy=(is_for_pool and lasting[reasons[0].reason]) or found.remedy)

@@ -28,6 +28,7 @@ from dra_scheduling.gangs.empty_nodes import (
     demands_of,
     most_pods,
     pods_when_empty,
+    selected_devices,
     too_large,
 )
 from dra_scheduling.gangs.joint_requests import JointRequests, devices_for
@@ -45,12 +46,9 @@ _OF_CONDITIONS = frozenset(
 _UNCOUNTED = 1 << 62
 
 
-def unsuited_nodes(cluster: Cluster, pod: Pod, reasons: frozenset[str]) -> WaitReason | None:
-    """Return what the nodes lack for the pod or its gang; None if counting proves nothing.
-
-    `reasons` are those of its last attempt, which may have evaluated selectors that the count depends on.
-    """
-    if not cluster.nodes or (size := too_large(cluster, pod, reasons)) is None:
+def unsuited_nodes(cluster: Cluster, pod: Pod) -> WaitReason | None:
+    """Return what the nodes lack for the pod or its gang; None if counting proves nothing."""
+    if not cluster.nodes or (size := too_large(cluster, pod)) is None:
         return None
     key = size.question, asked_devices(cluster, size.member)
     if key not in cluster.of_empty_nodes:
@@ -59,9 +57,9 @@ def unsuited_nodes(cluster: Cluster, pod: Pod, reasons: frozenset[str]) -> WaitR
     return found if isinstance(found, WaitReason) else _lasting(TOO_LARGE, size.text())
 
 
-def needed_in_maintenance(cluster: Cluster, pod: Pod, reasons: frozenset[str]) -> WaitReason | None:
+def needed_in_maintenance(cluster: Cluster, pod: Pod) -> WaitReason | None:
     """Return the maintenance without whose nodes a gang is too large; None if counting proves nothing."""
-    size = too_large(cluster, pod, reasons, with_maintenance=True) if cluster.maintenance.windows else None
+    size = too_large(cluster, pod, with_maintenance=True) if cluster.maintenance.windows else None
     closed = closed_by_maintenance(cluster, size.member) if size else ()
     return _closed(closed, size) if size and closed else None
 
@@ -102,8 +100,8 @@ def _why(cluster: Cluster, size: TooLarge) -> WaitReason | None:
             return WaitReason(cause=lack.cause, needs=lack.needs, detail=detail)
         return WaitReason(cause=BEING_SET_UP, detail=refused[coming[0].node.name][0].message, nodes=len(coming))
     # A node that is cordoned, tainted or faulty is the cause only if the job would fit with it.
-    if most_pods(cluster, chosen, size.question) >= size.wanted:
-        closed = [one for one in chosen if refused[one.node.name] and pods_when_empty(cluster, one, demands, 1)]
+    closed = [one for one in chosen if refused[one.node.name] and pods_when_empty(cluster, one, demands, 1)]
+    if closed and most_pods(cluster, chosen, size.question) >= size.wanted:
         found = _closed([_why_closed(cluster, one.node, member, refused[one.node.name][0]) for one in closed], size)
         is_ailing = any(taint.key in _OF_CONDITIONS for one in closed for taint in one.node.spec.taints)
         return _passing(found, "have an administrator repair the nodes") if is_ailing else found
@@ -212,7 +210,7 @@ def _lack(cluster: Cluster, pod: Pod, demand: LeastAmount, largest: int) -> Wait
 def _joint_lack(cluster: Cluster, asked: JointRequests, chosen: Sequence[NodeState]) -> WaitReason:
     """Return that none of the nodes which the pod selects can serve these requests."""
     which = "no node" if len(chosen) == len(cluster.nodes) else "no node that it selects"
-    largest = max(devices_for(cluster.pools.on_node(one.place), asked) for one in chosen)
+    largest = max(devices_for(cluster.pools.on_node(one.place), asked, selected_devices(cluster)) for one in chosen)
     need = refusals.devices(asked.least, "matching")
     has_choice = any(one[1:] for one in asked.choices)
     need = f"at least {need}" if has_choice else need

@@ -105,10 +105,9 @@ def verdict_on(cluster: Cluster, outcome: PodCondition, other_shard: OtherShardO
     # A higher limit would be half a remedy, unless a new node may suit the job.
     is_mistake = found.outlook is WaitOutlook.NEEDS_CHANGE and (found.cause not in OF_LIMITS or cluster.inventory.pools)
     is_open = not (is_mistake or cluster.blocked.absence(pod))
-    said = frozenset(one.reason for one in own)
-    proof = unsuited_nodes(cluster, pod, said) if is_open else None
+    proof = unsuited_nodes(cluster, pod) if is_open else None
     if proof is None and found.cause == GANG:
-        proof = needed_in_maintenance(cluster, pod, said)
+        proof = needed_in_maintenance(cluster, pod)
     if proof and _says_more(found, proof, own):
         found, proof = (
             replace(
@@ -121,8 +120,8 @@ def verdict_on(cluster: Cluster, outcome: PodCondition, other_shard: OtherShardO
         proof = replace(proof, detail=f"{proof.detail} ({outcome.gang.with_later})")
     found = proof or found
     if found.cause == refusals.NO_MATCH:
-        found = replace(found, instead=other_models(cluster, refused_member(cluster, outcome), said))
-    found = _with_notes(with_new_nodes(cluster, outcome, found, said), outcome)
+        found = replace(found, instead=other_models(cluster, refused_member(cluster, outcome)))
+    found = _with_notes(with_new_nodes(cluster, outcome, found), outcome)
     return WaitVerdict(found, proof is not None and proof.cause == found.cause)
 
 

@@ -58,11 +58,16 @@ class Views:
         """Return the devices by what is read of them."""
         found = self._equivalent.get(reads)
         if found is None:
-            equivalent: dict[Hashable, int] = {}
-            for number, mark in enumerate(map(marks(self._driver, reads), self._devices)):
-                equivalent[mark] = equivalent.get(mark, 0) | 1 << number
-            found = self._equivalent[reads] = equivalent
+            found = self._equivalent[reads] = by_marks(self._driver, self._devices, reads)
         return found
+
+
+def by_marks(driver: str, devices: tuple[Device, ...], reads: frozenset[Read]) -> Mapping[Hashable, int]:
+    """Return the devices, as bits, by what is read of them."""
+    found: dict[Hashable, int] = {}
+    for number, mark in enumerate(map(marks(driver, reads), devices)):
+        found[mark] = found.get(mark, 0) | 1 << number
+    return found
 
 
 def device_view(driver: str, device: Device) -> DeviceView:

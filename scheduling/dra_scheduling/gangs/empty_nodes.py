@@ -1,7 +1,7 @@
 """Proves by counting that a job is too large for the nodes even if all of them were empty.
 
-No selector of devices is evaluated: that would fill caches of the loop, whose work a replay must repeat. So the count
-is an upper bound, and a job that passes it may still never fit.
+The count is an upper bound: a job that passes it may still never fit. Reports evaluate selectors for it, apart from the
+loop. Decisions go by what the loop has evaluated, and ask only `may_hold` and `may_fit_when_empty`.
 """
 
 from collections import Counter
@@ -15,8 +15,10 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.blocked.gang_shapes import Levels
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.device_criteria import Selection, selection
+from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.fit.rules import static_refusals
-from dra_scheduling.gangs.joint_requests import JointRequests, joint_requests, pods_served
+from dra_scheduling.gangs.joint_requests import JointRequests, Matching, joint_requests, pods_served
+from dra_scheduling.gangs.selected_devices import SelectedDevices
 from dra_scheduling.gangs.topology_domains import DomainPath, named_levels, path_of
 from dra_scheduling.jobs.job import MemberGroup
 from dra_scheduling.model.claims import EXACT_COUNT, DeviceClaim
@@ -46,7 +48,6 @@ class RoomQuestion(NamedTuple):
     labels: tuple[str, ...]
     wanted: int
     terms: Hashable
-    evaluated: Hashable
     closed: frozenset[str] = frozenset()
     """The nodes that do not count, for a maintenance."""
 
@@ -79,13 +80,10 @@ class TooLarge(NamedTuple):
         return f"{subject} does not fit {where}: there is room for at most {self.pods} of {self.wanted} pods"
 
 
-def too_large(
-    cluster: Cluster, pod: Pod, evaluated: Hashable = None, *, with_maintenance: bool = False
-) -> TooLarge | None:
+def too_large(cluster: Cluster, pod: Pod, *, with_maintenance: bool = False) -> TooLarge | None:
     """Return the proof for a pending pod, or for the members that must start with it; None if there is none.
 
-    Counts are kept. A caller who may have had more selectors `evaluated` meanwhile passes another value.
-    `with_maintenance`, nodes do not count while a maintenance closes them.
+    Counts are kept. `with_maintenance`, nodes do not count while a maintenance closes them.
     """
     jobs, job, planned = cluster.jobs, cluster.jobs.job_of(pod), cluster.maintenance
 
@@ -95,7 +93,7 @@ def too_large(
         for (demands, terms), alike in grouped_by(pods, lambda one: shape_of(cluster, one, shared)).items():
             if (wanted := len(alike) - spare) > 0:
                 closed = frozenset(planned.nodes_refusing(alike, planned.now) if with_maintenance else ())
-                question = RoomQuestion(demands, labels, wanted, terms, evaluated, closed)
+                question = RoomQuestion(demands, labels, wanted, terms, closed)
                 if (most := _kept_count(cluster, alike[0], question)) < wanted:
                     return TooLarge(most, alike[0], question, subgroup)
         return None
@@ -138,12 +136,25 @@ def shape_of(cluster: Cluster, pod: Pod, shared: Container[ObjectKey] = ()) -> t
 
 def may_fit_when_empty(cluster: Cluster, state: NodeState, pod: Pod) -> bool:
     """Whether the node has as much of everything as the pod takes."""
-    return bool(pods_when_empty(cluster, state, demands_of(cluster, pod), 1))
+    return may_hold(cluster, state, demands_of(cluster, pod))
+
+
+def may_hold(cluster: Cluster, state: NodeState, demands: Demands) -> bool:
+    """Whether the empty node could hold a pod with these demands, as far as the loop has evaluated selectors."""
+    return all(_pods_on(cluster, state, one, 1, PoolOnNode.may_match) for one in demands)
+
+
+def selected_devices(cluster: Cluster) -> SelectedDevices:
+    """Return what tells reports which devices are selected."""
+    if not isinstance(found := cluster.of_empty_nodes.get(SelectedDevices), SelectedDevices):
+        found = cluster.of_empty_nodes[SelectedDevices] = SelectedDevices()
+    return found
 
 
 def pods_when_empty(cluster: Cluster, state: NodeState, demands: Demands, wanted: int) -> int:
-    """Return how many of the `wanted` pods with these demands the node could hold."""
-    return min((wanted, *(_pods_on(cluster, state, one, wanted) for one in demands)))
+    """Return how many of the `wanted` pods with these demands the node could hold. Only for reports."""
+    matching = selected_devices(cluster)
+    return min((wanted, *(_pods_on(cluster, state, one, wanted, matching) for one in demands)))
 
 
 def demands_of(cluster: Cluster, pod: Pod, shared: Container[ObjectKey] = ()) -> tuple[LeastAmount, ...]:
@@ -198,14 +209,16 @@ def most_pods(
     return max(found.values(), default=wanted)
 
 
-def _pods_on(cluster: Cluster, state: NodeState, demand: LeastAmount | JointRequests, wanted: int) -> int:
+def _pods_on(
+    cluster: Cluster, state: NodeState, demand: LeastAmount | JointRequests, wanted: int, matching: Matching
+) -> int:
     if isinstance(demand, JointRequests):
-        return pods_served(cluster.pools.on_node(state.place), demand, wanted)
+        return pods_served(cluster.pools.on_node(state.place), demand, wanted, matching)
     if demand.resource in state.offered:
         return state.allocatable[demand.resource] // demand.amount
     if demand.devices is None:
         return 0
-    pools = [(pool, pool.may_match(demand.devices)) for pool in cluster.pools.on_node(state.place)]
-    if any(matching & pool.shareable for pool, matching in pools):
+    pools = [(pool, matching(pool, demand.devices)) for pool in cluster.pools.on_node(state.place)]
+    if any(devices & pool.shareable for pool, devices in pools):
         return wanted
-    return sum(matching.bit_count() for _, matching in pools) // demand.amount
+    return sum(devices.bit_count() for _, devices in pools) // demand.amount

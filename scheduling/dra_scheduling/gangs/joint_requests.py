@@ -1,10 +1,10 @@
 """Bounds what an empty node can serve of requests that are tied: by a constraint, a choice, or the same devices.
 
-Like all counts of empty nodes, it evaluates no selector and fills no cache of the loop. What it cannot count is left
-out, which only raises the bound.
+Like all counts of empty nodes, it fills no cache of the loop. What it cannot count is left out, which only raises
+the bound.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import reduce
 from operator import or_
 from typing import NamedTuple
@@ -17,6 +17,8 @@ from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.model.claims import EXACT_COUNT, DeviceClaim, DeviceRequest
 from dra_scheduling.model.slices import DeviceClass
 
+Matching = Callable[[PoolOnNode, Selection], int]
+"""Returns the devices of a pool that may be selected."""
 Choice = tuple[tuple[int, Selection], ...]
 """The ways to serve one request, each a number of devices."""
 _Masks = Sequence[Sequence[tuple[int, int]]]
@@ -59,9 +61,9 @@ def joint_requests(claims: Sequence[DeviceClaim], classes: Mapping[str, DeviceCl
                 yield joint(bound, attribute, is_distinct=not rule.match_attribute)
 
 
-def pods_served(pools: Sequence[PoolOnNode], asked: JointRequests, wanted: int) -> int:
+def pods_served(pools: Sequence[PoolOnNode], asked: JointRequests, wanted: int, matching: Matching) -> int:
     """Return for how many pods, at most, a node with these pools has the devices; `wanted` if it cannot tell."""
-    if not (masks := _masks(pools, asked)):
+    if not (masks := _masks(pools, asked, matching)):
         return wanted
     if not asked.attribute:
         pods = _pods_among(masks, -1)
@@ -73,9 +75,9 @@ def pods_served(pools: Sequence[PoolOnNode], asked: JointRequests, wanted: int) 
     return wanted if pods and asked.has_admin_access else pods
 
 
-def devices_for(pools: Sequence[PoolOnNode], asked: JointRequests) -> int:
+def devices_for(pools: Sequence[PoolOnNode], asked: JointRequests, matching: Matching) -> int:
     """Return how many devices, at most, a node has for these requests together under their constraint."""
-    masks = _masks(pools, asked)
+    masks = _masks(pools, asked, matching)
     if not asked.attribute:
         return _union(masks).bit_count()
     groups = _groups(pools, asked.attribute, masks)
@@ -108,11 +110,11 @@ def _numbered(pools: Iterable[PoolOnNode]) -> Iterator[tuple[int, PoolOnNode]]:
         offset += pool.width
 
 
-def _masks(pools: Sequence[PoolOnNode], asked: JointRequests) -> _Masks:
+def _masks(pools: Sequence[PoolOnNode], asked: JointRequests, matching: Matching) -> _Masks:
     """Return the devices that may serve each request. One that may get a share of a device is left out."""
     shareable = sum(pool.shareable << offset for offset, pool in _numbered(pools))
     every = (
-        [(amount, sum(pool.may_match(one) << offset for offset, pool in _numbered(pools))) for amount, one in choice]
+        [(amount, sum(matching(pool, one) << offset for offset, pool in _numbered(pools))) for amount, one in choice]
         for choice in asked.choices
     )
     return [ways for ways in every if not _union([ways]) & shareable]

@@ -7,7 +7,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.cluster.statement import EvictedAs
-from dra_scheduling.gangs.empty_nodes import demands_of, pods_when_empty
+from dra_scheduling.gangs.empty_nodes import demands_of, may_hold
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import Job
@@ -20,7 +20,7 @@ def nodes_that_suit(cluster: Cluster, job: Job, pod: Pod) -> Iterator[str]:
     """Yield the nodes that would take this member if they were empty, one required domain after the other."""
     domains, demands = required_domains(cluster, job), demands_of(cluster, pod)
     for name in sorted(cluster.nodes) if domains is None else chain.from_iterable(domains.values()):
-        if pods_when_empty(cluster, cluster.nodes[name], demands, 1) and is_usable(cluster, name, pod):
+        if may_hold(cluster, cluster.nodes[name], demands) and is_usable(cluster, name, pod):
             yield name
 
 

@@ -53,7 +53,7 @@ from dra_reports.status.fault_messages import faulty_nodes_text, lost_to_faults
 from dra_reports.status.group_status import PENDING
 from dra_reports.waits.causes import FAULTY, OF_MAINTENANCE, plain_reason
 from dra_reports.waits.phrases import ONE_POD, followed_by, line_of, sentence_of
-from dra_reports.waits.verdicts import OF_LIMITS, verdict_on
+from dra_reports.waits.verdicts import OF_LIMITS, excess_text, verdict_on
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
@@ -281,7 +281,8 @@ def _with_findings(
         both = (told(lasting), cause) if why.can_wait else (cause, told(lasting))
         cause = followed_by(both[0], f"Besides, {both[1]}")
     elif found.reasons and found.reasons[0].reason in OF_LIMITS and why.cause not in OF_LIMITS:
-        cause = followed_by(cause, f"Besides, {reasons_text(found.reasons)}")
+        excess = excess_text(cluster, cluster.jobs.job_of(pod), trial.pods)
+        cause = followed_by(cause, f"Besides, {excess or reasons_text(found.reasons)}")
     if closed:
         cause = closed if is_hopeless or why.cause in OF_MAINTENANCE else f"{closed}. Without that room, {cause}"
     cause = followed_by(cause, values)

@@ -243,12 +243,13 @@ def test_no_values_are_listed_for_a_selector_that_some_device_meets():
 
 
 def test_the_lasting_reason_comes_before_the_queues_limit_and_no_half_remedy_is_given():
-    _, why, start, advice = said(gang("limit", "selector"))
+    _, why, start, step, advice = said(gang("limit", "selector"))
 
     assert why.startswith(
         "Why: each pod needs 4 V100; no node has such a device. Besides, it needs 8 gpu, but queue team "
     )
     assert start == "Start: not on the nodes as they are"
+    assert step == "First step: ask for a device that the cluster has"
     assert advice == "Would help: no single change that was tried lets it start"
 
 
