@@ -136,7 +136,7 @@ def played_starts(world: Json, asked_after: float) -> tuple[dict[str, float], di
             loop.now += 2
             loop.run()
         else:
-            due = loop.scheduler.next_time() or inf
+            due = inf if (due := loop.scheduler.next_time()) is None else due
             loop.now = max(loop.now, min(due, *ends.values(), asked_at if told is None else inf))
     return told, started
 

@@ -203,7 +203,8 @@ def _lack(cluster: Cluster, pod: Pod, demand: LeastAmount, largest: int) -> Wait
         most = amount_text(name, largest) if name else largest
         return _lasting(TOO_LARGE, f"{which} has more than {most}", on_one_node(need))
     if is_elsewhere:
-        return _lasting(refusals.NO_MATCH, f"{which} has such a device", need)
+        found = _lasting(refusals.NO_MATCH, f"{which} has such a device", need)
+        return replace(found, remedy="select the nodes that have the device, or ask for one that these have")
     return _lasting(NOT_SERVED if demand.devices is None else refusals.NO_MATCH, NO_SUCH_DEVICE, need)
 
 

@@ -312,7 +312,8 @@ def _by_nodes(cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason]) -> Wa
     )
     if (closed := next((one for one in reasons if one.reason in OF_MAINTENANCE), nearest)) is not nearest:
         # These nodes were not asked for their room, and may be idle.
-        found = replace(found, detail=f"{found.detail}; on {counted(closed.nodes, 'other node')}: {closed.message}")
+        detail = f"{found.detail}; on {counted(closed.nodes, 'other node')}: {closed.message}"
+        found = replace(found, detail=detail, other_cause=closed.reason)
     if may_pass(nearest) or (nearest.facts.cause and is_being_updated(cluster.pools.by_key.values())):
         return found
     return replace(found, outlook=WaitOutlook.NEEDS_OTHER_NODES, remedy=terms_of(found.cause, is_of_nodes=True).remedy)

@@ -163,7 +163,9 @@ def test_the_user_gets_a_hint_before_a_maintenance(tmp_path):
 def test_asking_for_less_is_no_hint_in_a_full_quota(full, name):
     _, user = full[name]
 
-    assert user.wait_summary.hint == "it may help to have an administrator raise the quota"
+    assert user.wait_summary.hint == (
+        "it may help to have an administrator raise the quota, if other queues have borrowed what it needs"
+    )
     assert "ask for less" not in user.explain
 
 
@@ -178,3 +180,20 @@ def test_asking_for_less_is_a_hint_where_the_quota_has_room(tmp_path):
 @pytest.mark.parametrize("name", ["other", "gated"])
 def test_the_gpus_of_a_job_that_no_queue_counts_are_listed(full, name):
     assert [one.jobs_item["devices"] for one in full[name]] == [{"gpu": "1"}] * 2
+
+
+def test_the_user_hears_of_idle_nodes_before_a_maintenance_beside_a_full_limit(tmp_path):
+    window = {MAINTENANCE_AT: "2030-01-15T11:00:00Z", MAINTENANCE_UNTIL: "2030-01-15T13:00:00Z"}
+
+    _, user = played(tmp_path, [*cluster(**window), pod("any", 1)])["any"]
+
+    assert user.wait_summary.reason == "OverLimit"
+    assert user.wait_summary.hint.startswith("it may help to declare a run time that ends before the maintenance")
+
+
+def test_a_selector_that_excludes_the_nodes_with_the_devices_is_to_be_changed(tmp_path):
+    without_gpus = node("plain", "none", 0)
+
+    _, user = played(tmp_path, [*cluster(), without_gpus, pod("lost", 1, "none")])["lost"]
+
+    assert user.wait_summary.first_step == "select the nodes that have the device, or ask for one that these have"

@@ -168,7 +168,7 @@ def test_the_real_server_delivers_the_events_with_the_shipped_rights(apart, site
     operator = started(apart)
     try:
         node, pods = ClusterAutoscaler(site).add_node("first"), gang(site, 2)
-        site.pending("train-1", "room for 1 of 2")
+        site.pending("train-1", "room for at most 1 of 2")
         site.create(pod_event(pods[1], TRIGGERED, time_of(clock().time_of_day())))
         wait_until(lambda: node in held_nodes(site), "the first node to be held")
         ClusterAutoscaler(site).add_node("second")

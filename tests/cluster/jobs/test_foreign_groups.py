@@ -80,7 +80,7 @@ def test_each_kind_of_gang_waits_for_its_object_and_starts_whole(apart: Cluster,
         )
         path = path_of(f"{group['apiVersion']}/{group['kind'].lower()}s", namespace=site.namespace)
         stored[f"{path}/g"] = site.api.request("POST", path, group)
-        site.pending(f"{name}-0", "room for 1 of 2 pods")
+        site.pending(f"{name}-0", "room for at most 1 of 2 pods")
     assert site.bound_pods() == []
 
     site.gpu_node("large", 5)

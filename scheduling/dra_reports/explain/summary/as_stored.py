@@ -66,6 +66,7 @@ def stored_summary(snapshot: Snapshot, found: Explanation) -> WaitSummary:
         step = QuotaWaitCause(why.within_quota).remedy
     may_hint = lacks_place and step in {"", JUST_WAIT}
     hint = _hint(pod, why.cause, queue, needs_quota=bool(above) and not is_expected) if may_hint else ""
+    hint = ", or to ".join(filter(None, (terms_of(why.other_cause).hint if may_hint else "", hint)))
     message = written.message if (written := written_reason([pod])) else ""
     details = (
         "" if message == why.detail else cluster.jobs.named(with_known_names(snapshot, message), pod.key.namespace)
@@ -89,7 +90,8 @@ def _hint(pod: Pod, cause: str, queue: ViewedQueue | None, *, needs_quota: bool)
     if needs_quota and cause in OF_ROOM:
         # Within its quota a smaller job reclaims, so it needs no free device. The job may depend on any of the quotas.
         has_room = queue and _left(queue, queue.quota) >= 1 and all(_left(one, one.quota) >= 1 for one in models)
-        return f"{'ask for less at once, or to ' if has_room else ''}have an administrator raise the quota"
+        higher = "have an administrator raise the quota, if other queues have borrowed what it needs"
+        return f"ask for less at once, or to {higher}" if has_room else higher
     may_name_model = (
         pod.spec.node_selector or pod.spec.affinity.node_affinity != NodeAffinity() or pod.spec.resource_claims
     )

@@ -41,6 +41,8 @@ class WaitReason(Value, frozen=True, kw_only=True):
     """What the cluster has in place of a label or a device that it lacks, in words."""
     outlook: WaitOutlook = WaitOutlook.MAY_START
     remedy: str = ""
+    other_cause: str = ""
+    """What keeps it from other nodes, which may be idle. The `detail` ends with that."""
     no_new_node: str = ""
     """Why no NodePool launches a node for it."""
     within_quota: str = ""
