@@ -124,6 +124,14 @@ def paying_a_surplus(count, *edits):
     return [A._replace(quota=1), B._replace(quota=1), *pods, *edits, *waiting("new", "a", 1), *evicting("old1")]
 
 
+def beside_pods_of_the_parent(count, quota):
+    """Return how a borrower reclaims from a sibling with so many of eight GPUs, while their parent runs two itself."""
+    queues = ev.QueueSet("dept", quota), A._replace(quota=4, parent="dept"), B._replace(quota=0, parent="dept")
+    own = *running("own", "a", 4, on="m"), *running("more", "a", *[1] * (2 - count))
+    pods = *own, *running("direct", "dept", 2), *running("old", "b", *[1] * count)
+    return [SECOND, *queues, *pods, *ONE_GPU, *evicting("old0")]
+
+
 def beside_a_leader(quota):
     """Return how b loses one of its two pods, while a leader with one later worker is promised a slow pod's node."""
     slow = *running("slow", "", 4, on="m", is_rivals=True), ev.Deleted("slow0")
@@ -254,6 +262,7 @@ PLANTED = {
     "it does so though that work would not come back": ("outage", stopping_beside_no_queue(4, is_bare=True)),
     "a semi-preemptible gang pays within its share": ("fair", paying_a_surplus(2)),
     "it does so with a raised minimum": ("fair", paying_a_surplus(2, ev.Needs("old", {"": 2}), 10)),
+    "a team pays within the share that its parent's pods leave it": ("fair", beside_pods_of_the_parent(1, 4)),
     "a queue pays that is within its quota with a promised leader's worker": ("quota", beside_a_leader(4)),
     "a gang goes that is within its quota with its lost members": ("quota", short_of_members(3)),
     "a gang goes whose lost members got no places in the free room": ("quota", short_of_members(2, pause=5)),
@@ -427,6 +436,8 @@ RIGHT = {
     "a service stops for two pods, and the only job has room for one": stopping_for_two(2),
     "its surplus does not raise its share": paying_a_surplus(3),
     "nor does a raised minimum": paying_a_surplus(3, ev.Needs("old", {"": 3}), 10),
+    "a parent's own pods have the quota that its children leave": beside_pods_of_the_parent(2, 8),
+    "they have a weight even without a quota": beside_pods_of_the_parent(2, 4),
     "a promised leader's worker takes its queue above the quota": beside_a_leader(3),
     "places that have just come free take a gang above the quota": short_of_members(2),
     "a service stops rather than another one's only worker": [

@@ -187,6 +187,11 @@ class _Division(NamedTuple):
         safe = [one for one in safe if not is_new_replica(books, one.gang)]
         # A quota may have been lowered beneath pods that nobody can evict. They are a floor, and no head start.
         kept, floors = {one: gpus(books.below(one, safe, self.account)) for one in asked}, {}
+        children = list(asked)
+        if parent and children and (own := [one for one in self.pods if one.gang.workload.queue == parent]):
+            child = self._own_pods(books.queues[parent])
+            asked[child] = gpus(own)
+            kept[child] = gpus(one for one in books.below(books.queues[parent], safe, self.account) if one in own)
         while True:
             others = {one: amount for one, amount in asked.items() if one not in floors}
             parts = self._by_weight(others, total - sum(floors.values()))
@@ -195,9 +200,16 @@ class _Division(NamedTuple):
             floors |= short
         shares = {}
         for queue, share in (parts | floors).items():
-            shares[queue.name] = round(share, 6)
-            shares |= self.below(queue.name, shares[queue.name])
+            if queue in children:
+                shares[queue.name] = round(share, 6)
+                shares |= self.below(queue.name, shares[queue.name])
         return shares
+
+    def _own_pods(self, parent: ev.QueueSet) -> ev.QueueSet:
+        """Return the child that a parent's own pods count as. It has weight 1, and the quota that the others leave."""
+        given = sum(self.books.quota(one, self.account) for one in self.books.children(parent.name))
+        left = max(self.books.quota(parent, self.account) - given, 0)
+        return ev.QueueSet(f"{parent.name} (own pods)", left, models=(ev.ModelTerms(self.account, left),))
 
     def _by_weight(self, asked: dict[ev.QueueSet, float], total: float) -> dict[ev.QueueSet, float]:
         parts = {one: min(self.books.quota(one, self.account), amount) for one, amount in asked.items()}
